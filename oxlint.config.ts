@@ -29,6 +29,7 @@ const FEATURES = [
   'history',
   'admit',
   'power',
+  'submissions',
   'agent',
   'hpc',
 ];
@@ -158,6 +159,10 @@ export default defineConfig({
     restrict('node-runtime/client/**/*.ts', only('client', SHARED)),
     restrict('node-runtime/terminal/**/*.ts', only('terminal', SHARED)),
     restrict('node-runtime/commands/**/*.ts', only('commands', [...SHARED, 'linux', 'head', 'client', 'terminal'])),
+    restrict('node-runtime/client/store/**/*.ts', only('client', SHARED)),
+    ...['sweeps', 'slurm'].map((name) =>
+      restrict(`node-runtime/commands/${name}/**/*.ts`, only('commands', [...SHARED, 'linux', 'client', 'terminal'])),
+    ),
     restrict('node-runtime/commands/join.ts', only('commands', [...SHARED, 'linux', 'head', 'client', 'overlay'])),
     restrict('node-runtime/commands/admit.ts', only('commands', [...SHARED, 'linux', 'admit'])),
     restrict('node-runtime/admit/run-admit.ts', only('admit', [...SHARED, 'linux', 'overlay', 'terminal'])),

@@ -1,4 +1,5 @@
 // The entry point of the agent, the daemon that runs on every member. It starts each service in turn.
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { openAgentContext } from './agent/agent-context.ts';
 import { awaitAdmission } from './agent/await-admission.ts';
@@ -26,6 +27,7 @@ import { Shares } from './mfs/shares.ts';
 import { moveLines } from './display/moves.ts';
 import { PATHS } from './model/paths.ts';
 import { SettingsFile } from './settings/job-settings.ts';
+import { Submissions } from './submissions/submissions.ts';
 
 /** Runs until `stop` aborts. The services are then disposed in reverse order, which leaves the cluster cleanly. */
 async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<void> {
@@ -54,7 +56,8 @@ async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<voi
   const unfit = () => nodeClock?.unfit;
   let started: Cluster | undefined;
   const history = isHead ? services.use(startHistory(stateDirectory, () => started, events, clock)) : undefined;
-  const forJobs = { settings, stateDirectory, clock, log, events, speed, unfit, migration, history };
+  const hasSpool = isHead && existsSync(PATHS.spool);
+  const forJobs = { settings, stateDirectory, hasSpool, clock, log, events, speed, unfit, migration, history };
   const startJobs = jobStarter({ ...forJobs, ...files });
   const cluster = services.use(
     await Cluster.start({ identity, nics, clock, log, events, onChange, stateDirectory, startJobs }, stop),
@@ -68,13 +71,18 @@ async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<voi
   const admission = services.use(await awaitAdmission({ identity, cluster, nics, clock, log }));
   const power = services.use(startPower({ isHead, stateDirectory, cluster, nics, clock, log }));
 
+  const isReady = () => cluster.session?.jobs !== undefined;
+  const submissions = hasSpool ? services.use(new Submissions({ stateDirectory, isReady, clock, log })) : undefined;
+
   // The local interfaces: log files, a node's screen, the HTTP API, phase events and /run/hpc.
   const parts = { identity, nics, cluster, nodeClock, speed, settings, events, clock, history, ...files };
-  const api = createAgentApi({ ...parts, power }, stop);
+  const api = createAgentApi({ ...parts, power, submissions }, stop);
   services.use(new LogCut([`${PATHS.run}/agent.log`, `${PATHS.run}/relay.log`], clock));
   const renderScreen = () => screenText(api.status(), api.nodes(), moveLines(events.since()), admission?.code);
   const screen = isHead ? undefined : services.use(new Screen(PATHS.screen, clock, renderScreen));
   services.use(await startHttp({ api, socketPath: PATHS.agentSocket, peerUid, log }, stop));
+  if (hasSpool)
+    services.use(await startHttp({ api, socketPath: PATHS.innerSocket, isInner: true, peerUid, log }, stop));
   const testMigration = testMigrationOnJoin(migration, { phase: () => api.phase(), cluster, events });
   const onPoll = () => (screen?.refresh(), testMigration());
   phaseWatch = services.use(new PhaseWatch(clock, events, () => api.phase(), onPoll));

@@ -1,24 +1,24 @@
-// The entry point of the command-line tools on a member. If they are called by an openMosix name such as showmap, the
-// launcher passes that name as the first argument.
+// The entry point of the command-line tools on a member. If they are called by another name, such as showmap or sbatch,
+// the launcher passes that name as the first argument.
 import { runProgram } from './cli/cli.ts';
 import { messageOf } from './base/errors.ts';
 import { WORKSTATION_VERBS } from './cli/other-verbs.ts';
 import { processIo } from './cli/process-io.ts';
 import { VERSION } from './base/version.ts';
+import { runOtherProgram } from './commands/other-programs.ts';
 import { toolVerbs } from './commands/verbs.ts';
 import { OLD_NAMES } from './model/old-names.ts';
 
-runProgram(
-  {
-    verbs: toolVerbs,
-    examples: ['plumpos nodes', 'plumpos status', 'sudo plumpos leave'],
-    version: VERSION,
-    otherVerbs: WORKSTATION_VERBS,
-    commands: ['plumpos', ...OLD_NAMES],
-  },
-  process.argv.slice(2),
-  processIo(),
-).then(
+const program = {
+  verbs: toolVerbs,
+  examples: ['plumpos nodes', 'plumpos status', 'sudo plumpos leave'],
+  version: VERSION,
+  otherVerbs: WORKSTATION_VERBS,
+  commands: ['plumpos', ...OLD_NAMES],
+};
+const args = process.argv.slice(2);
+
+(runOtherProgram(args) ?? runProgram(program, args, processIo())).then(
   (status) => {
     process.exitCode = status;
   },

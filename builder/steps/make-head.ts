@@ -5,6 +5,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { constants, createZstdCompress } from 'node:zlib';
 import { settleBoth } from '#runtime/base/settle-both.ts';
+import { SLURM_COMMANDS } from '#runtime/model/submission.ts';
 import { hashFolder } from '../cache/hash-files.ts';
 import { writeTarball } from '../host/pack-tree.ts';
 import { RootTree } from '../plan/root-tree.ts';
@@ -41,7 +42,7 @@ export async function makeHead(context: BuildContext): Promise<string | undefine
     epoch: plan.list.epoch,
     launcher: LAUNCHER,
     debian: await hashFolder(path.join(plan.root, DEBIAN_FILES)),
-    recipe: 3,
+    recipe: 4,
   };
   const result = await cache.result('head', inputs, async (directory) => {
     const work = path.join(context.work, 'head');
@@ -91,6 +92,7 @@ async function headTree(context: BuildContext, work: string): Promise<RootTree> 
   await writeFile(path.join(work, 'launcher'), LAUNCHER);
   const launcher = { kind: 'file', mode: 0o755, source: path.join(work, 'launcher'), owner: 'plumpos' } as const;
   tree.add('plumpos/bin/plumpos-tools', launcher);
+  for (const name of SLURM_COMMANDS) tree.add(`plumpos/slurm/${name}`, { kind: 'link', target: '../bin/plumpos' });
   return tree;
 }
 

@@ -34,6 +34,7 @@ export interface AgentServices {
   readonly shares: AgentApi['shares'];
   readonly listedMounts: AgentApi['listedMounts'];
   readonly power: AgentApi['power'];
+  readonly submissions?: AgentApi['submissions'];
   readonly settings: SettingsFile;
   readonly events: EventRing;
   readonly clock: Clock;
@@ -71,6 +72,7 @@ export function createAgentApi(services: AgentServices, stop: AbortSignal): Agen
     jobMetrics: () => jobMetrics.lines(jobCounts(cluster)),
     history: services.history,
     power: services.power,
+    submissions: services.submissions,
     shares: services.shares,
     listedMounts: services.listedMounts,
   };

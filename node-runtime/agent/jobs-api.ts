@@ -27,6 +27,7 @@ import type { NodeView } from '../model/member.ts';
 import { findNode } from '../model/find-node.ts';
 import { processState, signalProcess } from '../linux/process-state.ts';
 import type { SettingsFile } from '../settings/job-settings.ts';
+import { innerPids, jobAround, makeOuter, type Process } from '../home/inner-jobs.ts';
 import type { Jobs } from './jobs.ts';
 import { bringHome } from './sweep.ts';
 import { hasEnded } from '../job/core/job-state.ts';
@@ -180,6 +181,17 @@ export class JobsApi {
     // A job that is lost and goes on has a new record.
     await pollUntil(() => statusOf((job = home.jobs().find(({ id }) => id === job.id) ?? job)) !== undefined, polling);
     return home.view(job);
+  }
+
+  /** Lets the job that the caller is in start inner jobs. @throws PlumpError PLUMP_REFUSED with the reason */
+  makeOuter(caller: Process): Promise<void> {
+    return makeOuter(this.#jobs().home, caller, this.#deps.settings.forHome().jobs);
+  }
+
+  /** For the job that the caller is in: the PIDs at home of its inner jobs, by the PIDs that they have in there. */
+  innerPids(caller: Process): ReadonlyMap<number, number> {
+    const { home } = this.#jobs();
+    return innerPids(home, jobAround(home, caller));
   }
 
   /** Asks the homes of all guests to move them away, and reports those that stayed. */

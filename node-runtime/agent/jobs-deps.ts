@@ -19,6 +19,8 @@ export interface JobsDeps extends Pick<MfsDeps, 'shares' | 'memberChanges'> {
   readonly settings: SettingsFile;
   /** The directory for persistent state. It is on a disk if the member has one. */
   readonly stateDirectory: string;
+  /** Whether the member has the directory in which jobs find its sockets. Only a head has. */
+  readonly hasSpool?: boolean;
   readonly speed: StartBalanceDeps['speed'];
   /** Returns the reason why this member cannot accept guests now, regardless of its settings, or undefined. */
   unfit(): string | undefined;

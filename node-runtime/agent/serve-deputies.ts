@@ -5,7 +5,9 @@ import { resumeProgram } from '../checkpoint/resume-program.ts';
 import type { JobMounts } from '../home-services/job-mounts.ts';
 import type { Home } from '../home/core/home.ts';
 import { runProgram } from '../home/run-program.ts';
-import { startRunServer } from '../home/run-server.ts';
+import { innerRequest, makeOuter, type Process } from '../home/inner-jobs.ts';
+import type { Caller } from '../home/linux/caller.ts';
+import { type RunServerDeps, startRunServer } from '../home/run-server.ts';
 import { DatabaseUsers } from '../home/database-placement.ts';
 import type { HomeKernel } from '../model/guest-ops.ts';
 import { PATHS } from '../model/paths.ts';
@@ -19,22 +21,24 @@ export async function serveDeputies(
   files: JobMounts,
 ) {
   const parts = { home, kernel, files, databases: new DatabaseUsers(() => home.jobs()) };
-  const server = await startRunServer({
-    socketPath: path.join(PATHS.run, 'run.sock'),
-    run: (caller, request, withdrawn, notify) =>
-      runProgram(
-        { ...parts, settings: deps.settings.forHome(), members: deps.members(), hostName: os.hostname() },
-        caller,
-        request,
-        withdrawn,
-        notify,
-      ),
+  const server: Omit<RunServerDeps, 'socketPath'> = {
+    run(caller, given, withdrawn, notify, confirm) {
+      const { request, ...inner } = given.isInner ? innerRequest(home, processOf(caller), given) : { request: given };
+      const member = { settings: deps.settings.forHome(), members: deps.members(), hostName: os.hostname() };
+      return runProgram({ ...parts, ...member, ...inner, confirm }, caller, request, withdrawn, notify);
+    },
+    makeOuter: (caller) => makeOuter(home, processOf(caller), deps.settings.forHome().jobs),
     checkpoints: {
       resume: (...args) => resumeProgram({ home, members: deps.members() }, ...args),
       progress: ({ id, token, delivered }) => home.checkpoints.progress(id, token, delivered),
     },
     ended: (...args) => home.ended(...args),
     measured: (...args) => home.records.measured(...args),
-  });
-  services.use(server);
+  };
+  for (const directory of [PATHS.run, ...(deps.hasSpool === true ? [PATHS.spool] : [])])
+    services.use(await startRunServer({ ...server, socketPath: path.join(directory, 'run.sock') }));
+}
+
+function processOf({ pid, user }: Caller): Process {
+  return { pid, uid: user.uid };
 }

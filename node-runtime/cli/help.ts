@@ -42,7 +42,7 @@ export function isSetInColumns(text: string): boolean {
   return /\S {2,}\S|^ /m.test(text);
 }
 
-function optionLines(table: Readonly<Record<string, OptionSpec>>): string[] {
+export function optionLines(table: Readonly<Record<string, OptionSpec>>): string[] {
   const rows = Object.entries(table).map(([name, spec]) => [optionName(name, spec), optionText(spec)] as const);
   const width = Math.min(30, Math.max(...rows.map(([name]) => name.length)));
   return rows.map(([name, text]) => `  ${name.padEnd(width)}  ${text}`);

@@ -1,7 +1,9 @@
 // The client of the local agent's HTTP API, which the commands use.
+import { existsSync } from 'node:fs';
 import { request } from 'node:http';
 import { connect } from 'node:net';
 import { ERROR_CODES, type ErrorCode, PlumpError } from '../base/errors.ts';
+import { C_CONSTANTS } from '../model/c-constants.ts';
 import type { ClusterEvent } from '../model/event.ts';
 import type { HistoryView } from '../model/history.ts';
 import {
@@ -18,6 +20,7 @@ import { PATHS } from '../model/paths.ts';
 import { decodePowerResult, decodeWakeTarget, type PowerApi } from '../model/power.ts';
 import { decodeSpeedView, type SpeedView } from '../model/speed.ts';
 import type { Status } from '../model/status.ts';
+import { decodeNumbers, type Numbers } from '../model/submission.ts';
 import { type CheckpointsClient, checkpointsClient } from './checkpoints-client.ts';
 import { decodeEvents, decodeNodes, decodeStatus, responseList } from './decode.ts';
 import { readEventStream } from './event-stream.ts';
@@ -52,6 +55,10 @@ export interface AgentClient {
   mounts(change?: MountsChange): Promise<readonly string[]>;
   /** Returns the metrics in the Prometheus text format. */
   metrics(): Promise<string>;
+  /** Prepares the caller's store of submissions, and returns `count` consecutive numbers that nobody else gets. */
+  takeNumbers(count: number): Promise<Numbers>;
+  /** Starts the supervisor of the caller's store, unless it runs. */
+  startSupervisor(): Promise<void>;
   readonly power: PowerApi;
   readonly jobs: JobsClient;
   readonly history: HistoryView;
@@ -95,10 +102,27 @@ export function agentClient(signal?: AbortSignal): AgentClient {
       decodeDirectories(await (change ? post('/v1/mounts', change) : get('/v1/mounts')), 'mounts'),
     shares: async (change) => decodeShares(await (change ? post('/v1/shares', change) : get('/v1/shares')), 'shares'),
     metrics: async () => String(await get('/metrics')),
+    takeNumbers: async (count) => decodeNumbers(await post('/v1/submissions/numbers', { count }), 'the numbers'),
+    startSupervisor: async () => void (await post('/v1/submissions/start', {})),
     checkpoints: checkpointsClient((method, path, body, ms) => call(method, path, { body, ms, signal })),
     history: historyClient((method, path, body) => call(method, path, { body, signal })),
     jobs: jobsClient((method, path, body, ms) => call(method, path, { body, ms, signal })),
   };
+}
+
+/** Whether this process belongs to a job. */
+export function isInsideJob(): boolean {
+  return existsSync(C_CONSTANTS.SHIM_INSIDE);
+}
+
+/** Lets the job that this process is in start inner jobs. @throws PlumpError with the reason why it may not */
+export async function makeOuter(): Promise<void> {
+  await call('POST', '/v1/outer', { socket: PATHS.innerSocket });
+}
+
+/** Only a job that always stays at home sees /run. */
+function usualSocket(): string {
+  return isInsideJob() && !existsSync(PATHS.run) ? PATHS.innerSocket : PATHS.agentSocket;
 }
 
 /** Whether an agent answers on this machine. */
@@ -113,12 +137,14 @@ export async function agentAnswers(): Promise<boolean> {
 }
 
 interface Call {
+  readonly socket?: string;
   readonly body?: unknown;
   readonly ms?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
-function call(method: string, path: string, { body, ms = REQUEST_TIMEOUT_MS, signal }: Call = {}): Promise<unknown> {
+function call(method: string, path: string, details: Call = {}): Promise<unknown> {
+  const { socket = usualSocket(), body, ms = REQUEST_TIMEOUT_MS, signal } = details;
   return new Promise((resolve, reject) => {
     const failed = (error: unknown) =>
       reject(
@@ -126,7 +152,7 @@ function call(method: string, path: string, { body, ms = REQUEST_TIMEOUT_MS, sig
       );
     // Bypass http's connection pool, which would take a tenth of a short command's run time.
     const options = {
-      createConnection: () => connect({ path: PATHS.agentSocket, timeout: ms }),
+      createConnection: () => connect({ path: socket, timeout: ms }),
       method,
       path,
       timeout: ms,

@@ -21,11 +21,16 @@ when it ends. The exit status is 3 if some jobs failed and 1 if all did. docs/ba
     "seq 1000 | plumpos batch --joblog sweep.log --resume './sim {} >out.{}'",
     'plumpos batch ./sim --rate {1} --seed {2} ::: 0.1 0.2 0.5 ::: $(seq 20)',
     'plumpos batch --csv --header : --results out ./sim --rate {rate} :::: runs.csv',
+    "plumpos batch --detach --on-end 'touch done' ./sim ::: $(seq 5000)",
     'plumpos batch --pipe --block 10M -k gzip <big.log >big.log.gz',
   ],
   options: BATCH_OPTIONS,
   rewrite: toLongOptions,
   run: async ({ values, positionals, io }) => {
+    if (values.detach && !values['dry-run']) {
+      const { submitSweep } = await import('./sweeps/submit-sweep.ts');
+      return await submitSweep(values, positionals, io);
+    }
     const { batchCommand } = await import('./batch/batch-command.ts');
     return await batchCommand(values, positionals, io);
   },

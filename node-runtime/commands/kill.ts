@@ -5,6 +5,7 @@ import { EXIT, messageOf, PlumpError } from '../base/errors.ts';
 import { defineVerb, type Io, type Verb } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { pidOf } from './pid-word.ts';
+import { signalNumber } from './signal-word.ts';
 
 const { SIGTERM, SIGSTOP, SIGCONT } = os.constants.signals;
 const MAX_CONCURRENT_SIGNALS = 16;
@@ -63,9 +64,7 @@ function withSignal([first, ...rest]: readonly string[]): readonly string[] {
 }
 
 function signalOf(arg: string): number {
-  const name = arg.toUpperCase().replace(/^(?:SIG)?/, 'SIG');
-  const known = (os.constants.signals as Readonly<Record<string, number>>)[name];
-  const number = known ?? (/^\d{1,2}$/.test(arg) ? Number(arg) : 0);
-  if (number >= 1 && number <= 64) return number;
+  const number = signalNumber(arg);
+  if (number !== undefined) return number;
   throw new PlumpError('PLUMP_USAGE', `plumpos kill: '${arg}' is not a signal`);
 }

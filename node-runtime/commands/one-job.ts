@@ -1,14 +1,9 @@
 // `plumpos renice`, `wait` and `forget`, which each act on one job.
-import { existsSync } from 'node:fs';
-import { systemClock } from '../base/clock.ts';
 import { EXIT, PlumpError } from '../base/errors.ts';
 import { defineVerb } from '../cli/verb.ts';
-import { AGENT_AWAY_MS, agentClient } from '../client/agent-client.ts';
-import { PATHS } from '../model/paths.ts';
+import { agentClient } from '../client/agent-client.ts';
+import { retryWhileAgentRestarts } from '../client/agent-restarts.ts';
 import { pidOf } from './pid-word.ts';
-import { retryUntil } from '../base/poll-until.ts';
-
-const RETRY_DELAY_MS = 1000;
 
 export const reniceVerb = defineVerb({
   name: 'renice',
@@ -48,18 +43,6 @@ export const waitVerb = defineVerb({
     }
   },
 });
-
-/** Retries while the agent restarts, since it keeps its jobs. Fails at once on a machine where no agent has run. */
-function retryWhileAgentRestarts<T>(request: () => Promise<T>, signal: AbortSignal): Promise<T> {
-  const isAway = (error: unknown) =>
-    error instanceof PlumpError && ['PLUMP_NO_AGENT', 'PLUMP_BUSY'].includes(error.code) && existsSync(PATHS.run);
-  return retryUntil(request, isAway, {
-    clock: systemClock(),
-    intervalMs: RETRY_DELAY_MS,
-    timeoutMs: AGENT_AWAY_MS,
-    signal,
-  });
-}
 
 export const forgetVerb = defineVerb({
   name: 'forget',

@@ -33,6 +33,7 @@ import { simVerb } from './sim.ts';
 import { lockVerb, maskVerb, unlockVerb } from './steer.ts';
 import { statusVerb } from './status.ts';
 import { stressVerb } from './stress.ts';
+import { sweepsVerb } from './sweeps.ts';
 import { topVerb } from './top.ts';
 import { tuneVerb } from './tune.ts';
 import { webVerb } from './web.ts';
@@ -46,6 +47,7 @@ export const toolVerbs: readonly Verb[] = [
   shVerb,
   rshVerb,
   batchVerb,
+  sweepsVerb,
   allVerb,
   psVerb,
   topVerb,

@@ -52,4 +52,6 @@ export const MISSING_METHODS =
 
 /** The layer itself, and the code that never runs on it because it serves heads, migrations or browsers. */
 export const NOT_ON_THE_ENGINE = names(`engine/** head/** serve/** web/** base/free-now.ts commands/installed-agent.ts
-  package-hook.ts rpc/compressed-stream.ts`).map((pattern) => `node-runtime/${pattern}`);
+  package-hook.ts rpc/compressed-stream.ts client/store/** commands/sweeps/** commands/slurm/**`).map(
+  (pattern) => `node-runtime/${pattern}`,
+);

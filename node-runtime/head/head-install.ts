@@ -167,9 +167,10 @@ export async function prepareHead(
   addToRecord({ links: files, folders: missingDirectories(files) });
   makeLinks(links);
   makeMfsDirectory();
+  mkdirSync(PATHS.spool, { recursive: true, mode: 0o755 });
   mkdirSync(PATHS.run, { recursive: true, mode: 0o755 });
   // dpkg labels the files that it installs.
-  await restoreLabels([...(isPackaged() ? [] : [HEAD_TREE]), PATHS.headState, PATHS.run], say);
+  await restoreLabels([...(isPackaged() ? [] : [HEAD_TREE]), PATHS.headState, PATHS.run, PATHS.spool], say);
   await installService(units, say);
 }
 
@@ -237,6 +238,7 @@ async function uninstall(
     await step(() => closeHpcMount(PATHS.hpc));
     await step(() => rmSync(PATHS.criuCache, { force: true }));
     await step(() => removeDirectory(PATHS.run));
+    await step(() => removeDirectory(PATHS.spool));
   }
   removeEmptyDirectories(folders);
   await step(removeStagedTrees);

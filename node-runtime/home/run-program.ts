@@ -23,6 +23,8 @@ import { firstUserPort } from './linux/user-ports.ts';
 import type { JobMounts } from '../home-services/job-mounts.ts';
 import { allowedMembers, type DatabaseUsers, placeWithDatabases } from './database-placement.ts';
 import { findHomeNeeds, type NeedsContext } from './home-needs.ts';
+import type { Outer } from './inner-jobs.ts';
+import { inheritedMask } from './core/outer-jobs.ts';
 import type { StartRequest } from './core/new-job.ts';
 import type { Say } from './run-server.ts';
 
@@ -35,6 +37,10 @@ export interface RunDeps {
   readonly files: Pick<JobMounts, 'of'>;
   /** Missing for a capture, because the open files of a running process are inspected instead. */
   readonly databases?: DatabaseUsers;
+  /** Set if the caller is inside a job. */
+  readonly outer?: Outer;
+  /** Asks the deputy whether the job may start now. */
+  readonly confirm?: () => Promise<unknown>;
   /** Set if the caller is an ordinary process that is to be captured. */
   readonly capture?: { readonly parent: number; readonly limits: JobSpec['rlimits'] };
 }
@@ -59,7 +65,7 @@ export async function runProgram(
   checkRoot(caller, where, deps);
   checkPorts(caller, request);
   for (const remark of remarksOn(request, followed, unfollowed)) say('note', remark);
-  const { cpus, memoryBytes, nomig, cpuBaseline, sameCpu, hints, publish } = request;
+  const { memoryBytes, nomig, cpuBaseline, sameCpu, hints, publish } = request;
   const lostTtlMs = request.lostTtlMs ?? deps.settings.lostTtlMs;
   const cores = request.cores === undefined ? {} : { cores: request.cores };
   const options = { where, nomig, cpuBaseline, sameCpu, hints, memoryBytes, lostTtlMs, publish, ...request.recovery };
@@ -75,11 +81,7 @@ export async function runProgram(
       cwd,
       ...namesFor(request),
       mounts: mounts.slice(0, MAX_MOUNTS),
-      limits: {
-        tasks: MAX_TASKS,
-        ...(memoryBytes > 0 ? { memoryBytes } : {}),
-        ...(cpus === undefined ? {} : { cpuPercent: cpus * 100 }),
-      },
+      limits: limitsOf(request),
       ...cores,
       orphanMs: Math.max(deps.settings.orphanTtlMs, lostTtlMs),
     },
@@ -90,6 +92,7 @@ export async function runProgram(
       ...cores,
       ...architectureOf(request, say),
       ...originOf(caller, request),
+      ...inheritedFrom(deps.outer),
       ...(mask.filter ? { mask } : {}),
     },
     now: request.now,
@@ -97,11 +100,20 @@ export async function runProgram(
     askedAt: request.askedAt,
     isCapture: deps.capture !== undefined,
     withdrawn,
+    confirm: request.needsConfirmation && deps.confirm,
     onWait: () => say('waiting', ''),
     onStart: () => say('starting', ''),
     onQueued: (ahead) =>
       say('queued', ahead === 0 ? 'the job is queued (next in line)' : `the job is queued (${ahead} ahead of it)`),
   });
+}
+
+function limitsOf({ cpus, memoryBytes }: RunRequest): JobSpec['limits'] {
+  return {
+    tasks: MAX_TASKS,
+    ...(memoryBytes > 0 ? { memoryBytes } : {}),
+    ...(cpus === undefined ? {} : { cpuPercent: cpus * 100 }),
+  };
 }
 
 /** Inspects the program only on a local mount, because any other might hang the agent. */
@@ -154,6 +166,11 @@ function originOf({ user }: Caller, { batchPid, isShell }: RunRequest): Pick<Job
   return { ...(isShell && { isShell }), ...(start !== undefined && { batch: `${user.uid}-${batchPid}-${start}` }) };
 }
 
+function inheritedFrom(outer: Outer | undefined): Pick<JobOptions, 'outer' | 'sameCpu'> {
+  if (outer === undefined) return {};
+  return { outer: { id: outer.job.id, pid: outer.pid }, ...(outer.job.options.sameCpu === true && { sameCpu: true }) };
+}
+
 /** Pins a job with too many mounts. With only some of them it would read and write the directories underneath. */
 function excessMounts(mounts: readonly HomeMount[]): UnfollowedMount[] {
   if (mounts.length <= MAX_MOUNTS) return [];
@@ -181,8 +198,9 @@ function namesFor({ program: { env } }: RunRequest): Partial<JobSpec> {
 }
 
 /** @throws PlumpError PLUMP_USAGE if the mask allows no member */
-function maskFor({ members }: RunDeps, where: RunRequest['where'], request: RunRequest) {
-  const mask = maskOfNames(members, request);
+function maskFor({ members, outer }: RunDeps, where: RunRequest['where'], request: RunRequest) {
+  const own = maskOfNames(members, request);
+  const mask = outer === undefined ? own : inheritedMask(own, outer.job.options, members);
   checkMask(mask, typeof where === 'object' ? members.filter(({ overlay }) => where.includes(overlay)) : members);
   return mask;
 }

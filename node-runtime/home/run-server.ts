@@ -22,8 +22,13 @@ import { type Caller, callerOf } from './linux/caller.ts';
 
 export interface RunServerDeps {
   readonly socketPath: string;
-  /** @param say sends the deputy a line before the answer */
-  run(caller: Caller, request: RunRequest, withdrawn: AbortSignal, say: Say): Promise<StartAnswer>;
+  /**
+   * @param say sends the deputy a line before the answer
+   * @param confirm resolves once the deputy has confirmed that the job may start
+   */
+  run(caller: Caller, request: RunRequest, withdrawn: AbortSignal, say: Say, confirm: Confirm): Promise<StartAnswer>;
+  /** Lets the job that the caller is in start inner jobs. @throws PlumpError if it may not */
+  makeOuter?(caller: Caller): Promise<void>;
   /** Without it, the requests about checkpoints are refused. */
   readonly checkpoints?: {
     resume(caller: Caller, request: ResumeRequest, withdrawn: AbortSignal, say: Say): Promise<StartAnswer>;
@@ -48,6 +53,8 @@ export type Say = (
   kind: 'queued' | 'note' | 'warning' | 'waiting' | 'starting' | 'resumed' | 'output' | 'option',
   text: string,
 ) => void;
+
+type Confirm = () => Promise<unknown>;
 
 /** Every connection ends with this, and a new error would cost a stack trace. */
 const DISCONNECTED = new PlumpError('PLUMP_STOPPED', 'the caller disconnected');
@@ -130,9 +137,10 @@ async function serve(deps: RunServerDeps, socket: Socket, usage: Map<number, Usa
   try {
     const caller = callerOf(socket);
     const request = await readRequest(socket, chargeTo(caller.user.uid, socket, usage));
-    // A deputy sends nothing after its request, so end of file means that it has withdrawn the request.
+    // After its request a deputy sends only a confirmation. End of file means that it has withdrawn the request.
     socket.on('end', () => socket.destroy()).resume();
-    socket.end(await perform(deps, caller, request, gone.signal, say));
+    const confirm = () => (say('confirm', ''), once(socket, 'data', { signal: gone.signal }));
+    socket.end(await perform(deps, caller, request, gone.signal, say, confirm));
   } catch (error) {
     socket.end(lineOf('fail', `${FAILURE_STATUS} ${errorLine(error)}`));
   }
@@ -149,7 +157,13 @@ async function perform(
   request: DeputyRequest,
   withdrawn: AbortSignal,
   say: (kind: string, text: string) => void,
+  confirm: Confirm,
 ): Promise<string> {
+  if ('outer' in request) {
+    if (deps.makeOuter === undefined) throw new PlumpError('PLUMP_REFUSED', 'this member has no inner jobs');
+    await deps.makeOuter(caller);
+    return lineOf('ok', '');
+  }
   if ('ended' in request) {
     const { id, token, waitStatus, isOutlived, usage } = request.ended;
     const totals = deps.measured?.(id, token, { usage, isSignalled: (waitStatus & 0x7f) !== 0, isOutlived });
@@ -161,7 +175,7 @@ async function perform(
   }
   if ('progress' in request) return lineOf('ok', (await checkpointsOf(deps).progress(request.progress)).join(' '));
   const answer = await ('run' in request
-    ? deps.run(caller, request.run, withdrawn, say)
+    ? deps.run(caller, request.run, withdrawn, say, confirm)
     : checkpointsOf(deps).resume(caller, request.resume, withdrawn, say));
   if ('job' in answer && canRewind(answer.job)) say('rewind', '');
   if ('job' in answer) return lineOf('ok', `${answer.job.id} ${answer.job.deputy.token}`);

@@ -9,6 +9,7 @@ export const MOUNT = {
   noDevices: 4,
   noExec: 8,
   remount: 32,
+  bind: 4096,
   unbindable: 1 << 17,
 } as const;
 

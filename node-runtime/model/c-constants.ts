@@ -6,6 +6,7 @@ import { FILE_PORTS, PORTS } from './ports.ts';
 
 export const C_CONSTANTS = {
   RUN_DIR: PATHS.run,
+  SPOOL_DIR: PATHS.spool,
   /** The path of PID 1's executable inside a job. CRIU can restore it only if it is below the job's own root. */
   SHIM_INSIDE: '/dev/.plumpos/init',
   /** The name that PID 1 takes once the job's program runs. */
@@ -20,6 +21,10 @@ export const C_CONSTANTS = {
   CAPTURED_VARIABLE: 'PLUMPOS_CAPTURED',
   /** The variable that holds the descriptor on which a deputy reports to its batch. */
   BATCH_REPORT_VARIABLE: 'PLUMPOS_REPORT_FD',
+  /** The variable with which a batch inside a job tells its deputies whether they start jobs (1) or processes (0). */
+  INNER_VARIABLE: 'PLUMPOS_INNER',
+  /** The variable that makes a deputy wait for its parent's confirmation before the job starts. */
+  CONFIRM_VARIABLE: 'PLUMPOS_CONFIRM_START',
   /** Why a home that shuts down refuses or ends a job. A batch stops at this reason. */
   HOME_LEFT: 'its home left the cluster',
   /** The options of `run` and `batch` that keep a job from some members. */

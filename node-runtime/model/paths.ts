@@ -16,6 +16,12 @@ export const PATHS = {
   /** The parent of the cgroups of all jobs that run on this member. */
   jobCgroups: '/sys/fs/cgroup/plumpos-jobs',
   headState: '/var/lib/plumpos',
+  /** The directory of a head that its jobs can see. It has their sockets, and each user's scripts of `sbatch`. */
+  spool: '/var/spool/plumpos',
+  /** The part of the HTTP API that the processes of a job at home may use. */
+  innerSocket: '/var/spool/plumpos/agent.sock',
+  /** A head's directory of each user's detached sweeps and Slurm jobs is mounted here, where no host can reach it. */
+  submissions: '/run/plumpos/submissions',
   /** Only the Debian package installs this file, which its maintainer scripts run. */
   packageHook: '/usr/share/plumpos/package-hook.cjs',
   /** CRIU caches the kernel's features here. */

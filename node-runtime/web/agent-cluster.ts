@@ -3,6 +3,7 @@ import os from 'node:os';
 import path from 'node:path';
 import type { Io } from '../cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
+import { listSweeps } from '../client/store/sweep-rows.ts';
 import { LocalRuns } from './local-runs.ts';
 import type { WebCluster } from './web-cluster.ts';
 import type { Refusals } from './wire.ts';
@@ -17,6 +18,7 @@ export function agentCluster(io: Pick<Io, 'env' | 'cwd' | 'signal'>, uid: number
     refusals: refusalsFor(uid),
     now: () => Date.now(),
     niceOf,
+    sweeps: async () => listSweeps(),
     runs: new LocalRuns(path.join(state, 'plumpos/output'), io),
   };
 }

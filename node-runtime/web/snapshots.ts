@@ -5,6 +5,7 @@ import type { ClusterEvent } from '../model/event.ts';
 import type { HistorySample } from '../model/history.ts';
 import type { JobView } from '../model/job.ts';
 import type { ControlResult, MemberSettings } from '../model/member-control.ts';
+import type { SweepView } from '../model/submission.ts';
 import { efficiencyOf } from './efficiency.ts';
 import { jobRow, logEntries, memberRow } from './snapshot-rows.ts';
 import type { WebCluster } from './web-cluster.ts';
@@ -13,6 +14,8 @@ import { type LogEntry, MAX_MEMBERS_WITH_TRENDS, type Refusals, type Snapshot } 
 const MAX_LOG_ENTRIES = 50;
 const MAX_QUEUED_ROWS = 2000;
 const QUEUE_INTERVAL_MS = 5000;
+const SWEEPS_INTERVAL_MS = 1500;
+const MAX_ENDED_SWEEPS = 5;
 const TREND_MS = 300_000;
 const TREND_INTERVAL_MS = 5000;
 /** A head runs nft to check its firewall for every status. */
@@ -33,6 +36,7 @@ export class Snapshots {
   #samples: readonly HistorySample[] = [];
   #trends = new Map<string, number[]>();
   #lastEvent: ClusterEvent | undefined;
+  #sweeps: readonly SweepView[] = [];
   #log: readonly LogEntry[] = [];
 
   constructor(cluster: WebCluster, refusals: Refusals) {
@@ -71,6 +75,7 @@ export class Snapshots {
       othersQueued: this.#othersQueued,
       log: this.#log,
       runs: cluster.runs.list(),
+      sweeps: this.#sweeps,
     };
   }
 
@@ -112,6 +117,11 @@ export class Snapshots {
     this.#refresh('queue', QUEUE_INTERVAL_MS, async () => {
       const { length, jobs } = await cluster.jobs.queue();
       this.#othersQueued = length - jobs.length;
+    });
+    this.#refresh('sweeps', SWEEPS_INTERVAL_MS, async () => {
+      const all = (await cluster.sweeps()).toReversed();
+      const older = new Set(all.filter(({ ended }) => ended !== undefined).slice(MAX_ENDED_SWEEPS));
+      this.#sweeps = all.filter((sweep) => !older.has(sweep));
     });
     if (members > MAX_MEMBERS_WITH_TRENDS) this.#trends.clear();
     else this.#refresh('trends', TREND_INTERVAL_MS, () => this.#readTrends());

@@ -6,6 +6,7 @@ import type { ControlRequest, ControlResult } from '../model/member-control.ts';
 import type { NodeView } from '../model/member.ts';
 import type { PowerApi } from '../model/power.ts';
 import type { Status } from '../model/status.ts';
+import type { SweepView } from '../model/submission.ts';
 import type { Output, Refusals, RunRow } from './wire.ts';
 
 /** A job to start. */
@@ -42,6 +43,8 @@ export interface WebCluster {
   control(request: ControlRequest): Promise<readonly ControlResult[]>;
   /** Returns a job's nice value, or undefined if it has ended. */
   niceOf(pid: number): number | undefined;
+  /** Returns the user's detached sweeps, oldest first. */
+  sweeps(): Promise<readonly SweepView[]>;
   readonly jobs: {
     list(): Promise<readonly JobView[]>;
     queue(): Promise<Pick<QueueView, 'length' | 'jobs'>>;

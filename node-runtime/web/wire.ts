@@ -4,6 +4,7 @@ import type { HistoryEnd, HistoryMark, HistoryMove, Period } from '../model/hist
 import type { JobState, JobView } from '../model/job.ts';
 import type { MemberSettings } from '../model/member-control.ts';
 import type { MemberState } from '../model/member.ts';
+import type { SweepView } from '../model/submission.ts';
 
 /** In a larger cluster the overview has no room for charts, so the members' trends are not sent. */
 export const MAX_MEMBERS_WITH_TRENDS = 40;
@@ -114,6 +115,8 @@ export interface Snapshot {
   /** Newest first. */
   readonly log: readonly LogEntry[];
   readonly runs: readonly RunRow[];
+  /** The user's unfinished sweeps and her latest ended ones, newest first. */
+  readonly sweeps: readonly SweepView[];
 }
 
 /** What the page asks about one job. */

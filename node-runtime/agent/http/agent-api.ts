@@ -7,6 +7,7 @@ import type { EventRing } from '../../events/events.ts';
 import type { History } from '../../history/history.ts';
 import type { ListedMounts } from '../../home-services/listed-mounts.ts';
 import type { Shares } from '../../mfs/shares.ts';
+import type { Submissions } from '../../submissions/submissions.ts';
 import type { JobsApi } from '../jobs-api.ts';
 import type { Speed } from '../../balance/speed.ts';
 
@@ -39,6 +40,8 @@ export interface AgentApi {
   counters(): Readonly<Record<string, number>>;
   /** Returns the lines of the metrics on this home's jobs and migrations. */
   jobMetrics(): readonly string[];
+  /** Only a head keeps detached work. */
+  readonly submissions?: Pick<Submissions, 'takeNumbers' | 'start'> | undefined;
   /** Only a head has a history. */
   readonly history: Pick<History, 'viewFor'> | undefined;
 }

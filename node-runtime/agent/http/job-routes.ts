@@ -5,9 +5,9 @@ import { decodeBody, requireUid } from './request-input.ts';
 import type { Route } from './routes.ts';
 
 const pid = integer(1, 2 ** 22);
-const decodePid = object({ pid });
+export const decodePid = object({ pid });
 const decodeMigrate = object({ pid, to: text({ max: 256 }) });
-const decodeSignal = object({ pid, signal: integer(1, 64) });
+export const decodeSignal = object({ pid, signal: integer(1, 64) });
 const nodes = optional(list(text({ max: 256 }), 4096));
 const decodeSteer = object({
   pid,

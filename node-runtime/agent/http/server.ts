@@ -8,17 +8,21 @@ import type { Log } from '../../base/log.ts';
 import type { AgentApi } from './agent-api.ts';
 import { CHECKPOINT_ROUTES } from './checkpoint-routes.ts';
 import { HISTORY_ROUTES } from './history-routes.ts';
+import { INNER_ROUTES, notInsideJobs } from './inner-routes.ts';
 import { JOB_ROUTES } from './job-routes.ts';
 import { MEMBER_ROUTES } from './member-routes.ts';
 import { type Answer, ROUTES, type Route } from './routes.ts';
 import { MOUNT_ROUTES } from './mount-routes.ts';
 import { POWER_ROUTES } from './power-routes.ts';
 import { SHARE_ROUTES } from './share-routes.ts';
+import { SUBMISSION_ROUTES } from './submission-routes.ts';
 
 /** What the server needs. */
 export interface HttpDeps {
   readonly api: AgentApi;
   readonly socketPath: string;
+  /** The socket is for the processes of jobs, which get only {@link INNER_ROUTES}. */
+  readonly isInner?: boolean;
   /** Returns the uid of the connected process, as reported by the kernel. */
   peerUid(socket: Socket): number | undefined;
   readonly log: Log;
@@ -33,6 +37,7 @@ export const ALL_ROUTES: readonly Route[] = [
   ...HISTORY_ROUTES,
   ...SHARE_ROUTES,
   ...MOUNT_ROUTES,
+  ...SUBMISSION_ROUTES,
 ];
 
 /** Large enough for the longest map file. */
@@ -48,6 +53,7 @@ const STATUS: Partial<Record<ErrorCode, number>> = {
   PLUMP_KEY: 400,
   PLUMP_INPUT: 400,
   PLUMP_DENIED: 403,
+  PLUMP_NO_AGENT: 404,
   PLUMP_REFUSED: 409,
   PLUMP_PROTOCOL: 400,
   PLUMP_UNREACHABLE: 503,
@@ -101,7 +107,7 @@ function limitConnections(server: Server, { peerUid }: HttpDeps): void {
 
 async function answer(deps: HttpDeps, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const url = new URL(request.url ?? '/', 'http://agent');
-  const route = findRoute(request.method ?? '', url.pathname);
+  const route = findRoute(deps, request.method ?? '', url.pathname);
   const uid = deps.peerUid(request.socket);
   if (route.mutates && uid !== 0)
     throw new PlumpError('PLUMP_DENIED', 'only root may change this member', { hint: 'use sudo' });
@@ -109,10 +115,11 @@ async function answer(deps: HttpDeps, request: IncomingMessage, response: Server
   send(response, 200, await route.run(deps.api, { query: url.searchParams, body, uid, response }));
 }
 
-function findRoute(method: string, path: string): Route {
-  const samePath = ALL_ROUTES.filter((route) => route.path === path);
+function findRoute({ isInner = false }: HttpDeps, method: string, path: string): Route {
+  const samePath = (isInner ? INNER_ROUTES : ALL_ROUTES).filter((route) => route.path === path);
   const route = samePath.find((candidate) => candidate.method === method);
   if (route !== undefined) return route;
+  if (isInner) throw notInsideJobs();
   throw new HttpError(samePath.length > 0 ? 405 : 404, `there is no route for ${method} ${path}`);
 }
 

@@ -7,7 +7,13 @@ import { type ColumnOptions, columnFormat, ColumnReader, type Lines, type Row, w
 import { LineReader } from './line-reader.ts';
 
 /** Where a list comes from. A linked list is paired with the one before it instead of being combined with it. */
-export type ListSource = { readonly linked: boolean } & ({ readonly words: string[] } | { readonly file: string });
+export type ListSource = { readonly linked: boolean } & ({ readonly words: string[] } | FileSource);
+
+interface FileSource {
+  readonly file: string;
+  /** A detached sweep reads this file instead. */
+  readonly copy?: string;
+}
 
 export interface ListOptions extends ColumnOptions {
   readonly delimiter: '\n' | '\0';
@@ -22,7 +28,7 @@ export interface Positions {
   readonly spanRows: boolean;
 }
 
-const STDIN = '-';
+export const STDIN = '-';
 
 /** Returns the words of the command, and its lists. Those of -a come first. */
 export function splitCommandLine(
@@ -64,7 +70,7 @@ export class ArgumentLists implements Disposable {
     const { delimiter, link } = options;
     const format = columnFormat(options);
     const sources = given.length > 0 ? given : [{ linked: false, file: STDIN }];
-    const inputs = sources.map((source) => ('file' in source && source.file !== STDIN ? open(source.file) : undefined));
+    const inputs = sources.map((source) => ('file' in source && source.file !== STDIN ? openList(source) : undefined));
     this.#link = link && sources.length > 1;
     for (const [index, source] of sources.entries()) {
       const name = 'file' in source && source.file !== STDIN ? textOf(source.file) : 'stdin';
@@ -168,9 +174,10 @@ function linesOf(words: readonly string[]): Lines {
   };
 }
 
-function open(file: string): Readable {
+/** @throws PlumpError PLUMP_INPUT */
+export function openList({ file, copy = file }: FileSource): Readable {
   try {
-    return createReadStream('', { fd: openSync(Buffer.from(file, 'latin1'), 'r') });
+    return createReadStream('', { fd: openSync(Buffer.from(copy, 'latin1'), 'r') });
   } catch (cause) {
     throw new PlumpError('PLUMP_INPUT', `cannot read the arguments in ${textOf(file)}: ${messageOf(cause)}`, { cause });
   }

@@ -43,6 +43,17 @@ export const BATCH_OPTIONS = {
   joblog: { type: 'string', value: 'FILE', help: 'record each finished job in this file' },
   resume: { type: 'flag', help: 'skip the jobs that the job log lists' },
   'resume-failed': { type: 'flag', help: 'skip only the jobs that the job log lists as successful' },
+  detach: {
+    type: 'flag',
+    noEnvironment: true,
+    help: "hand the batch to this head, and print its number for 'plumpos sweeps'",
+  },
+  'on-end': {
+    type: 'string',
+    value: 'COMMAND',
+    noEnvironment: true,
+    help: 'with --detach, run this shell command when the sweep has ended',
+  },
   'dry-run': { type: 'flag', help: 'print the commands instead of running them' },
   cores: { type: 'string', value: 'N|all', help: 'reserve this many CPUs for each job, as in plumpos run' },
   mem: { type: 'string', value: 'SIZE', help: 'reserve this much memory for each job, as in plumpos run' },

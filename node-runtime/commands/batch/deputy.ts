@@ -18,10 +18,20 @@ const REPORT_FD = 3;
 /** A deputy usually exits a moment after it has closed its report. If it runs on, it is checked less and less often. */
 const REAP_BACKOFF: BackoffPolicy = { initialMs: 1, maxMs: 100 };
 
+export interface DeputyOptions {
+  readonly place: Place;
+  readonly cwd?: string;
+  /** Signals reach all of the job's foreground processes, and not only its program. */
+  readonly signalsGroup?: boolean;
+  /** Called when the job has its turn. It starts only if the result is true. */
+  readonly confirm?: () => boolean;
+}
+
 export class Deputy {
   readonly pid: number;
   readonly exit: Promise<JobExit & DeputyReport>;
   readonly #place: Place;
+  readonly #hasGroup: boolean;
   readonly #ended = new AbortController();
   readonly #spawnedAt = Date.now();
   #endedAt: number | undefined;
@@ -31,13 +41,21 @@ export class Deputy {
    * Inside a job, the program is a child of `plumpos run`. They then get a process group, so that all end together.
    * @throws SpawnError if `plumpos run` cannot be started
    */
-  constructor(args: readonly string[], env: NodeJS.ProcessEnv, stdio: readonly number[], place: Place) {
+  constructor(args: readonly string[], env: NodeJS.ProcessEnv, stdio: readonly number[], options: DeputyOptions) {
+    const { place, cwd, confirm } = options;
     this.#place = place;
+    this.#hasGroup = place.jobs === undefined || options.signalsGroup === true;
     const program = {
       file: 'plumpos',
       args: ['run', '--no-tty', ...args],
-      env: { ...env, [C_CONSTANTS.BATCH_REPORT_VARIABLE]: String(REPORT_FD) },
-      isDetached: place.jobs === undefined,
+      env: {
+        ...env,
+        [C_CONSTANTS.BATCH_REPORT_VARIABLE]: String(REPORT_FD),
+        [C_CONSTANTS.INNER_VARIABLE]: place.jobs === undefined ? '0' : '1',
+        [C_CONSTANTS.CONFIRM_VARIABLE]: confirm && '1',
+      },
+      ...(cwd !== undefined && { cwd }),
+      isDetached: this.#hasGroup,
     };
     const [ours, theirs] = socketPair();
     try {
@@ -48,13 +66,13 @@ export class Deputy {
     } finally {
       closeSync(theirs);
     }
-    this.exit = this.#wait(new Socket({ fd: ours, readable: true, writable: false }));
+    this.exit = this.#wait(new Socket({ fd: ours, readable: true, writable: confirm !== undefined }), confirm);
   }
 
   /** Asks the job to end. With `force`, it is killed if it does not. */
-  terminate(force: boolean): void {
-    this.#signal('SIGTERM');
-    if (force) void this.#sleep(GRACE_MS).then(() => this.#signal('SIGKILL'));
+  terminate(force: boolean, graceMs = GRACE_MS): void {
+    this.signal('SIGTERM');
+    if (force) void this.#sleep(graceMs).then(() => this.signal('SIGKILL'));
   }
 
   /** Terminates the job once it has run this long. The time in the queue does not count. */
@@ -76,9 +94,16 @@ export class Deputy {
     return this.#endedAt;
   }
 
-  async #wait(stream: Socket): Promise<JobExit & DeputyReport> {
+  async #wait(stream: Socket, confirm: DeputyOptions['confirm']): Promise<JobExit & DeputyReport> {
     let text = '';
     stream.on('data', (bytes: Buffer) => (text += bytes.toString())).on('error', () => {});
+    const answer = () => {
+      if (!/^confirm 1$/m.test(text)) return;
+      stream.off('data', answer);
+      if (confirm?.() === true) stream.write('\n');
+      else this.signal('SIGKILL');
+    };
+    if (confirm !== undefined) stream.on('data', answer);
     await new Promise((closed) => stream.once('close', closed));
     const { status, signal } = await this.#reap();
     const report = decodeReport(text);
@@ -97,11 +122,11 @@ export class Deputy {
     return exit;
   }
 
-  #signal(signal: NodeJS.Signals): void {
+  signal(signal: NodeJS.Signals | number, toGroup = this.#hasGroup): void {
     // The PID is free for reuse once the deputy has been reaped.
     if (this.#endedAt !== undefined) return;
     try {
-      process.kill(this.#place.jobs === undefined ? -this.pid : this.pid, signal);
+      process.kill(toGroup ? -this.pid : this.pid, signal);
     } catch {
       // It has just ended.
     }

@@ -44,21 +44,26 @@ export class JobLog implements AsyncDisposable {
   readonly #earlier: number[] = [];
   /** By job number: the size of its block, if it had one. */
   readonly #inputBytes: number[] = [];
+  /** The jobs that have failed in a line at or after `#ownFrom`. */
+  readonly #ownFailures = new Set<number>();
+  readonly #ownFrom: number;
   #size = 0;
 
-  private constructor(handle: FileHandle, file: string) {
+  private constructor(handle: FileHandle, file: string, ownFrom: number) {
+    this.#ownFrom = ownFrom;
     this.#handle = handle;
     this.#file = file;
   }
 
   /**
    * Opens the log. `keep` continues it, `replace` starts it afresh, and `read` changes nothing.
+   * @param ownFrom the offset from which an interrupted run of the same detached sweep has written the lines
    * @throws PlumpError PLUMP_INPUT if the file exists and is not a job log; PLUMP_DISK if it cannot be written
    */
-  static async open(file: string, mode: 'keep' | 'replace' | 'read'): Promise<JobLog> {
+  static async open(file: string, mode: 'keep' | 'replace' | 'read', ownFrom = Infinity): Promise<JobLog> {
     const flags = mode === 'read' ? constants.O_RDONLY : constants.O_RDWR | constants.O_CREAT;
     const handle = await open(file, flags, 0o666).catch((cause: unknown) => Promise.reject(diskError(file, cause)));
-    const log = new JobLog(handle, file);
+    const log = new JobLog(handle, file, ownFrom);
     try {
       if (!(await handle.stat()).isFile())
         throw new PlumpError('PLUMP_INPUT', `the job log ${file} is not a regular file`);
@@ -89,12 +94,19 @@ export class JobLog implements AsyncDisposable {
     });
   }
 
+  /** Whether the job has failed in this sweep itself, so that `--resume-failed` does not apply to it. */
+  isOwnFailure(seq: number): boolean {
+    return this.#ownFailures.has(seq);
+  }
+
+  /** The bytes of all whole lines. */
+  get size(): number {
+    return this.#size;
+  }
+
   /** Calls must not overlap. @throws PlumpError PLUMP_DISK */
   async append(entry: LogEntry): Promise<void> {
-    const { seq, host, startedAt, endedAt, inputBytes, outputBytes, status, signal, command } = entry;
-    const times = [startedAt, Math.max(0, endedAt - startedAt)].map((ms) => (ms / 1000).toFixed(3));
-    const line = [seq, host, ...times, inputBytes, outputBytes, status, signal, oneLine(command)].join('\t');
-    await this.#write(line).catch((cause: unknown) => Promise.reject(diskError(this.#file, cause)));
+    await this.#write(lineOf(entry)).catch((cause: unknown) => Promise.reject(diskError(this.#file, cause)));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -135,11 +147,13 @@ export class JobLog implements AsyncDisposable {
   #readEntry(line: string, number: number, isLast: boolean): void {
     // After a power cut, a block that did not reach the disk reads as NUL bytes.
     if (isLast && line.includes('\0')) return;
+    const isOwn = this.#size >= this.#ownFrom;
     this.#size += line.length + 1;
     if (line.trim() === '') return;
     const [, seq, inputBytes, status, signal, command = ''] = ENTRY.exec(line) ?? [];
     if (seq === undefined)
       throw new PlumpError('PLUMP_INPUT', `${this.#file}:${number}: this is not a line of a job log`);
+    if (isOwn && hasFailed({ status: Number(status), signal: Number(signal) })) this.#ownFailures.add(Number(seq));
     if (Number(inputBytes) > 0) this.#inputBytes[Number(seq)] = Number(inputBytes);
     this.#earlier[Number(seq)] = checksum(command) * 2 ** 16 + Number(signal) * 2 ** 8 + (Number(status) & 0xff);
   }
@@ -165,6 +179,13 @@ export class JobLog implements AsyncDisposable {
   #notALog(): PlumpError {
     return new PlumpError('PLUMP_INPUT', `${this.#file} exists and is not a job log`, { hint: 'choose another file' });
   }
+}
+
+/** Returns a byte string without a line break. */
+export function lineOf(entry: LogEntry): string {
+  const { seq, host, startedAt, endedAt, inputBytes, outputBytes, status, signal, command } = entry;
+  const times = [startedAt, Math.max(0, endedAt - startedAt)].map((ms) => (ms / 1000).toFixed(3));
+  return [seq, host, ...times, inputBytes, outputBytes, status, signal, oneLine(command)].join('\t');
 }
 
 /** Editors remove white space at the end of a line, so it does not count. */

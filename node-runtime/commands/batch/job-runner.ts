@@ -1,12 +1,14 @@
 // Runs the jobs of a batch through `plumpos run`, and retries those that fail.
 import { closeSync, openSync } from 'node:fs';
 import os from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { callerIgnores } from '../../cli/caller.ts';
 import { messageOf, PlumpError } from '../../base/errors.ts';
 import { SpawnError } from '../../linux/posix-spawn.ts';
 import type { JobTotals, JobView } from '../../model/job.ts';
 import type { DeputyReport } from './deputy-report.ts';
 import { Deputy } from './deputy.ts';
+import { finalView, wasRefused } from './final-view.ts';
 import { hasFailed, type JobExit, PLUMPOS_FAILED } from './job-log.ts';
 import type { JobOutput } from './output.ts';
 import type { Place } from './place.ts';
@@ -44,6 +46,8 @@ export interface RunnerOptions {
   readonly timeoutMs: number | undefined;
   /** Whether to ask the agent for the host and the start time of each job. */
   readonly details: boolean;
+  /** Whether the members may still be booting. A job that is refused is then submitted again. */
+  readonly awaitsMembers?: (() => boolean) | undefined;
   /** Takes each warning of a deputy. */
   warn(text: string): void;
 }
@@ -53,6 +57,7 @@ type Ending = JobExit &
 
 const CANNOT_EXECUTE = 126;
 const START_POLL_MS = 100;
+const REFUSED_DELAY_MS = 5000;
 const { SIGKILL, SIGTERM } = os.constants.signals;
 /** The status of a job that home has ended because it was killed. */
 const KILLED = 128 + SIGKILL;
@@ -83,9 +88,13 @@ export class JobRunner {
       const isInDoubt = [PLUMPOS_FAILED, KILLED].includes(exit.status) || exit.signal === SIGKILL || exit.timedOut;
       const isIgnored = !exit.started && callerIgnores(exit.signal, this.#env);
       const asks = pid !== undefined && !this.#stopped && (isInDoubt || isIgnored || this.#options.details);
-      const view = asks ? await this.#finalView(pid) : undefined;
+      const view = asks ? await finalView(this.#options.place, pid, () => this.#stopped) : undefined;
       // A deputy starts with all signals enabled, so a hangup can end it before it has submitted its job.
       if (this.#stopped || (isIgnored && view === 'none')) continue;
+      if (wasRefused(exit, view) && this.#options.awaitsMembers?.() === true) {
+        await sleep(REFUSED_DELAY_MS);
+        continue;
+      }
       retryOf = pid;
       if (hasFailed(exit) && tries++ < this.#options.tries && !(isInDoubt && view === 'unknown')) continue;
       const job = typeof view === 'object' ? view : undefined;
@@ -113,7 +122,7 @@ export class JobRunner {
       const { isHomeGone, writeErrno, warnings, ...ending } = await this.#runDeputy(request, spools);
       for (const warning of warnings) this.#options.warn(warning);
       if (writeErrno !== 0) throw spoolWriteError(writeErrno);
-      if (isHomeGone) throw homeGoneError();
+      if (isHomeGone) throw new HomeGoneError();
       return ending;
     } catch (cause) {
       if (cause instanceof PlumpError && !(cause instanceof SpawnError)) throw cause;
@@ -135,7 +144,7 @@ export class JobRunner {
     // Each try opens the block again, so that it reads from the start.
     const input = cleanUp.adopt(openSync(stdin ? `/proc/self/fd/${stdin.fd}` : '/dev/null', 'r'), closeSync);
     const fds = spools.map(({ fd }) => fd);
-    const deputy = (this.#newest = new Deputy([...runOptions, '--', ...argv], env, [input, ...fds], place));
+    const deputy = (this.#newest = new Deputy([...runOptions, '--', ...argv], env, [input, ...fds], { place }));
     this.#deputies.add(deputy);
     cleanUp.defer(() => void this.#deputies.delete(deputy));
     if (timeoutMs !== undefined) void deputy.limit(timeoutMs);
@@ -144,24 +153,6 @@ export class JobRunner {
     // A job that answers the timeout by exiting with 0 has still failed.
     return { ...exit, pid, timedOut, ...(timedOut && { status: 0, signal: exit.signal || SIGTERM }) };
   }
-
-  /**
-   * Waits until home has ended the job of a deputy that has exited, which includes fencing a silent host. Returns `none`
-   * if there never was a job, and `unknown` if the agent does not answer, so that the job may still be running.
-   */
-  async #finalView(pid: number): Promise<JobView | 'none' | 'unknown' | undefined> {
-    const { jobs } = this.#options.place;
-    if (jobs === undefined) return undefined;
-    try {
-      for (;;) {
-        const view = await jobs.wait(pid);
-        if (view.status !== undefined) return view;
-        if (this.#stopped) return 'unknown';
-      }
-    } catch (error) {
-      return error instanceof PlumpError && error.code === 'PLUMP_REFUSED' ? 'none' : 'unknown';
-    }
-  }
 }
 
 function totalsOf(job: JobView | undefined): JobTotals | undefined {
@@ -169,8 +160,11 @@ function totalsOf(job: JobView | undefined): JobTotals | undefined {
   return { elapsedMs: job.elapsedMs, cpuMs: job.cpuMs, peakBytes: job.peakBytes ?? 0 };
 }
 
-function homeGoneError(): PlumpError {
-  return new PlumpError('PLUMP_REFUSED', 'the batch is incomplete, because the PlumpOS agent of this PC has stopped', {
-    hint: 'once it runs again, --resume with the same --joblog runs the jobs that did not finish',
-  });
+/** The agent of this PC has stopped, or has left its cluster. */
+export class HomeGoneError extends PlumpError {
+  constructor() {
+    super('PLUMP_REFUSED', 'the batch is incomplete, because the PlumpOS agent of this PC has stopped', {
+      hint: 'once it runs again, --resume with the same --joblog runs the jobs that did not finish',
+    });
+  }
 }

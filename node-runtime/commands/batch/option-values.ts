@@ -56,6 +56,7 @@ function checkCombination(options: BatchOptions): void {
   const refuse = (problem: string) => new PlumpError('PLUMP_USAGE', problem);
   if ((options.resume || options['resume-failed']) && options.joblog === undefined)
     throw refuse(`--resume${options.resume ? '' : '-failed'} needs --joblog FILE`);
+  if (options['on-end'] !== undefined && !options.detach) throw refuse('--on-end needs --detach');
   if (options.block !== undefined && !options.pipe) throw refuse('--block needs --pipe');
   const other = NOT_WITH_PIPE.find((name) => options[name] !== undefined && options[name] !== false);
   if (options.pipe && other !== undefined) throw refuse(`--pipe and --${other} exclude each other`);

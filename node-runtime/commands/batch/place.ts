@@ -1,18 +1,17 @@
 // Where the jobs of a batch run: on the cluster, or as processes of the job that contains the batch.
-import { existsSync } from 'node:fs';
 import os from 'node:os';
 import { PlumpError } from '../../base/errors.ts';
-import { agentClient } from '../../client/agent-client.ts';
+import { agentClient, isInsideJob, makeOuter } from '../../client/agent-client.ts';
+import { retryWhileAgentRestarts } from '../../client/agent-restarts.ts';
 import type { JobsClient } from '../../client/jobs-client.ts';
 import { findNode } from '../../model/find-node.ts';
 import type { JobView } from '../../model/job.ts';
 import type { Cores } from '../../model/job-spec.ts';
 import { isLiving, type NodeView } from '../../model/member.ts';
-import { C_CONSTANTS } from '../../model/c-constants.ts';
 
 export interface Place {
-  /** Undefined inside a job. */
-  readonly jobs: Pick<JobsClient, 'wait'> | undefined;
+  /** Undefined for processes of the job that contains the batch. */
+  readonly jobs: Pick<JobsClient, 'wait' | 'signal'> | undefined;
   /** Returns the current number of CPUs of each machine. */
   cpus(): readonly number[];
   /** Returns the caller's jobs, or none if the agent does not answer. */
@@ -23,22 +22,36 @@ const RECOUNT_MS = 10_000;
 /** All jobs that wait for their start share one answer for this long. */
 const LIST_MS = 100;
 
-/** A job cannot reach an agent, because home runs nothing on a host's word. */
+/** The place inside a job that cannot start inner jobs. */
 export const LOCAL_PROCESSES: Place = {
   jobs: undefined,
   cpus: () => [os.availableParallelism()],
   listJobs: () => Promise.resolve([]),
 };
 
+/** The options that restrict the members. */
+interface Needs {
+  readonly only?: string | undefined;
+  readonly not?: string | undefined;
+  readonly cores?: Cores | undefined;
+}
+
 /**
- * @param members the names in --only and --not
- * @throws PlumpError if no agent runs, a member is unknown, or none has the CPUs that `cores` reserves
+ * Like {@link clusterPlace}, but inside a job that cannot start inner jobs it returns {@link LOCAL_PROCESSES}.
+ * @param onLocal gets the reason for that
  */
-export async function findPlace(members: readonly string[], cores?: Cores): Promise<Place> {
-  if (existsSync(C_CONSTANTS.SHIM_INSIDE)) return LOCAL_PROCESSES;
+export async function findPlace(needs: Needs, onLocal?: (reason: string) => void): Promise<Place> {
+  const blocker = isInsideJob() ? await retryWhileAgentRestarts(makeOuter).then(() => undefined, reasonOf) : undefined;
+  if (blocker === undefined) return await clusterPlace(needs);
+  onLocal?.(blocker);
+  return LOCAL_PROCESSES;
+}
+
+/** @throws PlumpError if no agent runs, a member is unknown, or none has the CPUs that `cores` reserves */
+export async function clusterPlace({ only, not, cores }: Needs): Promise<Place> {
   const agent = agentClient();
   const nodes = await agent.nodes();
-  for (const name of members) findNode(nodes, name);
+  for (const name of [only, not].flatMap((names) => names?.split(',') ?? [])) findNode(nodes, name);
   let [cpus, countedAt] = [cpusOf(nodes), performance.now()];
   const largest = Math.max(...cpus);
   if (typeof cores === 'number' && cores > largest)
@@ -66,6 +79,11 @@ export async function findPlace(members: readonly string[], cores?: Cores): Prom
         .finally(expire));
     },
   };
+}
+
+function reasonOf(error: unknown): string {
+  if (error instanceof PlumpError && error.code !== 'PLUMP_NO_AGENT') return error.message;
+  return 'the job around it has left its home, or that home is not a head';
 }
 
 function cpusOf(nodes: readonly NodeView[]): readonly number[] {

@@ -50,12 +50,21 @@ export class Progress {
     return halt.when;
   }
 
-  /** Returns the bar. The ETA assumes that the remaining jobs finish at the average rate so far. */
+  get counts(): { readonly done: number; readonly failed: number } {
+    return { done: this.#done, failed: this.#failed };
+  }
+
+  /** Assumes that the remaining jobs finish at the average rate so far. Returns undefined before the first has. */
+  remainingMs(total: number, elapsedMs: number): number | undefined {
+    return this.#ran === 0 ? undefined : ((total - this.#done) * elapsedMs) / this.#ran;
+  }
+
   bar(total: number | undefined, elapsedMs: number): string {
     const failed = this.#failed > 0 ? `, ${this.#failed} failed` : '';
     if (total === undefined || total === 0) return `${this.#done} done${failed}`;
     const filled = '#'.repeat(Math.floor((BAR_WIDTH * this.#done) / total)).padEnd(BAR_WIDTH, '.');
-    const eta = this.#ran === 0 ? '?' : durationText(((total - this.#done) * elapsedMs) / this.#ran / 1000);
+    const remainingMs = this.remainingMs(total, elapsedMs);
+    const eta = remainingMs === undefined ? '?' : durationText(remainingMs / 1000);
     return `[${filled}] ${this.#done}/${total}${failed}, ETA ${eta}`;
   }
 

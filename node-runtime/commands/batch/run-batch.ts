@@ -1,7 +1,7 @@
 // The main loop of a batch: keeps a bounded number of jobs submitted, and prints and logs each one when it ends.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { garbageCollector } from './collect-garbage.ts';
-import type { JobExit, JobLog } from './job-log.ts';
+import type { JobExit, LogEntry } from './job-log.ts';
 import type { Attempt, JobRunner } from './job-runner.ts';
 import { type Buffering, JobOutput, type Output } from './output.ts';
 import { type Job, pendingJobs, type Plan } from './pending-jobs.ts';
@@ -13,7 +13,8 @@ export interface BatchParts {
   readonly runner: JobRunner;
   readonly output: Output;
   readonly progress: Progress;
-  readonly log: JobLog | undefined;
+  /** Adds a job to the job log, if there is one. */
+  readonly record: ((entry: LogEntry) => Promise<void>) | undefined;
   /** If it is set, the output goes there instead of being printed. */
   readonly results: ResultsDirectory | undefined;
   /** Returns the maximum number of jobs that are running or queued. */
@@ -45,6 +46,8 @@ export class Batch {
   readonly #closed = new AbortController();
   /** Settles when the output of all jobs that have their place in the order of printing is printed. */
   #printed: Promise<void> = Promise.resolve();
+  /** The number of jobs that are printed but not yet in the log. */
+  #unlogged = 0;
   #failure: { readonly error: unknown } | undefined;
   #wake = () => {};
 
@@ -65,7 +68,7 @@ export class Batch {
       // Closing the input may have cut a row short.
       if (!this.#closed.signal.aborted) throw error;
     } finally {
-      await this.#until(() => this.#unprinted.size === 0);
+      await this.#until(() => this.#unprinted.size + this.#unlogged === 0);
       clearInterval(timer);
     }
     if (this.#failure !== undefined) throw this.#failure.error;
@@ -101,7 +104,8 @@ export class Batch {
   }
 
   #hasRoom(window: number): boolean {
-    return this.#slots.size < window && this.#unprinted.size < Math.max(MAX_UNPRINTED, 1.5 * window);
+    const backlog = this.#unprinted.size + this.#unlogged;
+    return this.#slots.size < window && backlog < Math.max(MAX_UNPRINTED, 1.5 * window);
   }
 
   #submit(job: Job): void {
@@ -151,13 +155,13 @@ export class Batch {
     jobOutput: JobOutput,
     directory?: readonly string[],
   ): Promise<void> {
-    const { output, log, results } = this.#parts;
+    const { output, results } = this.#parts;
     try {
       if (attempt === undefined || this.#failure !== undefined) return;
       // A job that never started has no result, and its output is the reason.
       if (directory === undefined || !attempt.started) await output.print(jobOutput);
       else results?.save(directory, jobOutput.captures);
-      if (attempt.started) await log?.append({ ...job, ...attempt, outputBytes: jobOutput.captures[0]?.size ?? 0 });
+      if (attempt.started) void this.#log({ ...job, ...attempt, outputBytes: jobOutput.captures[0]?.size ?? 0 });
     } catch (error) {
       this.#fail(error);
     } finally {
@@ -165,6 +169,14 @@ export class Batch {
       this.#unprinted.delete(jobOutput);
       this.#wake();
     }
+  }
+
+  /** The next job's output does not wait for the disk. */
+  async #log(entry: LogEntry): Promise<void> {
+    this.#unlogged++;
+    await this.#parts.record?.(entry).catch((error: unknown) => this.#fail(error));
+    this.#unlogged--;
+    this.#wake();
   }
 
   #fail(error: unknown): undefined {

@@ -16,6 +16,8 @@ type Deps = Uses<'self' | 'clock' | 'stop' | 'host' | 'members' | 'table'>;
 export interface JobPolicyChange {
   /** A locked job stays on its current host. */
   readonly locked?: boolean;
+  /** A reason why the job can never migrate again. */
+  readonly pin?: string;
   readonly mask?: JobMask;
   readonly hints?: readonly JobHint[];
 }
@@ -37,10 +39,10 @@ export class JobPolicyUpdater {
    * Resolves when the change is in the journal. The host is informed in the background.
    * @throws PlumpError PLUMP_REFUSED if the job cannot be unlocked, PLUMP_USAGE if the mask allows no member
    */
-  async steer(job: Job, { locked, mask, hints }: JobPolicyChange): Promise<void> {
+  async steer(job: Job, { locked, pin, mask, hints }: JobPolicyChange): Promise<void> {
     if (mask !== undefined) checkMask(mask, this.#requestedMembers(job));
     const pinned = locked === undefined ? job.pinned : pinnedWith(job, locked);
-    job.pinned = pinned;
+    job.pinned = pin === undefined ? pinned : [...pinned, pin];
     job.options = {
       ...job.options,
       ...(mask === undefined ? {} : { mask }),

@@ -88,6 +88,7 @@ export class JobQueue implements JobHook {
       // A copy would lose the need's getters.
       slot = need && (await this.#awaitSlot(Object.assign(need, turn), request.withdrawn));
       const spec = entry.waitsFor === undefined ? request.spec : await this.#withCurrentMounts(request);
+      if (request.confirm !== undefined) await request.confirm();
       entry.waitsFor = undefined;
       // Until its restore is over, a signal cancels a resume and leaves the checkpoint alone.
       if (request.options.resumes === undefined) request.onStart?.();

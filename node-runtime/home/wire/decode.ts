@@ -27,6 +27,10 @@ export interface RunRequest {
   readonly retryOf?: number;
   /** When the deputy first sent this request, in milliseconds since 1970. */
   readonly askedAt?: number;
+  /** The deputy runs inside a job. */
+  readonly isInner?: true;
+  /** The job must not start before the deputy has confirmed that. */
+  readonly needsConfirmation?: true;
   /** The command is `plumpos sh`. */
   readonly isShell?: true;
   /** Whether the program and its interpreters are 32-bit, as the deputy reports it, and the value of `--needs`. */
@@ -92,7 +96,9 @@ export type DeputyRequest =
   | { readonly run: RunRequest }
   | { readonly ended: EndedRequest }
   | { readonly resume: ResumeRequest }
-  | { readonly progress: ProgressRequest };
+  | { readonly progress: ProgressRequest }
+  /** A process inside a job asks whether that job may start inner jobs. */
+  | { readonly outer: true };
 
 type Records = ReadonlyMap<string, readonly string[]>;
 
@@ -106,6 +112,7 @@ export function decodeDeputyRequest(bytes: Buffer): DeputyRequest {
   if (verb === 'run') return { run: runOf(records) };
   if (verb === 'resume') return { resume: resumeOf(records) };
   if (verb === 'progress') return { progress: progressOf(records) };
+  if (verb === 'outer') return { outer: true };
   if (verb !== 'ended') throw invalid(`unknown verb '${verb}'`);
   const waitStatus = number(records, 'status', 0, 2 ** 32) ?? 0;
   return {
@@ -151,7 +158,7 @@ function recoveryOf(records: Records): Pick<RunRequest, 'recovery'> {
 const RUN_KEYS = new Set(
   `verb on home best now only not mem cpu cpubaseline nomig cpujob iojob decay detach net publish lostttl checkpoint retries
   hostname cwdinode umask nice rlimit fd tty ignore i386 needs file arg env extra dropped forward sshagent scratch clue special database
-  unreadable samecpu batch retryof cores interactive shell asked`.split(/\s+/),
+  unreadable samecpu batch retryof cores interactive shell asked inner confirm`.split(/\s+/),
 );
 
 function runOf(records: Records): RunRequest {
@@ -174,6 +181,8 @@ function runOf(records: Records): RunRequest {
     ...(retryOf !== undefined && { retryOf }),
     ...(askedAt !== undefined && { askedAt }),
     ...(records.has('shell') && { isShell: true }),
+    ...(records.has('inner') && { isInner: true }),
+    ...(records.has('confirm') && { needsConfirmation: true }),
     architecture: architectureOf(records),
     only: optional(records, 'only')?.split(','),
     not: optional(records, 'not')?.split(','),

@@ -17,8 +17,9 @@ export function extraRecords({ extras = [] }: JobSpec): (readonly [key: string, 
 /** Returns the shim's records for the job's forwarded services and its variables. */
 export function environmentRecords(spec: JobSpec): (readonly [key: string, value: string])[] {
   const valueOf = (key: string) => spec.env.find((entry) => entry.startsWith(`${key}=`))?.slice(key.length + 1);
-  // Only a job that stays at home sees /run.
-  const lacksRuntime = !spec.stays && /^(?:\/var)?\/run\//.test(valueOf('XDG_RUNTIME_DIR') ?? '');
+  const runtime = valueOf('XDG_RUNTIME_DIR') ?? '';
+  // Only a job that stays at home sees /run. An inner job inherits the variable of a job that does not.
+  const lacksRuntime = !spec.stays && (/^(?:\/var)?\/run\//.test(runtime) || runtime === RUNTIME_DIRECTORY);
   const hasAgent = spec.sshAgent === true && valueOf('SSH_AUTH_SOCK') !== undefined;
   const replaced = Object.entries({
     ...(lacksRuntime && { XDG_RUNTIME_DIR: RUNTIME_DIRECTORY }),

@@ -52,6 +52,8 @@ export interface JobOptions extends ProgramNeeds {
   readonly isShell?: boolean;
   /** Identifies the `plumpos batch` to which the job belongs. */
   readonly batch?: string;
+  /** For a job that another one has started: the id of that job, and the PID that the deputy has inside it. */
+  readonly outer?: { readonly id: string; readonly pid: number };
   /** The kernel has killed the batch's previous try at this job for memory: its peak, and the size of its host. */
   readonly outgrew?: { readonly peakBytes: number; readonly hostMB: number };
 }

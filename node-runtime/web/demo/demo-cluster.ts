@@ -35,6 +35,8 @@ export class DemoCluster implements WebCluster, Disposable {
   readonly history: HistoryView;
   refusals: Refusals = {};
   checks: readonly Check[] = [];
+  /** The simulator has no detached sweeps. */
+  sweeps: WebCluster['sweeps'] = () => Promise.resolve([]);
   readonly #events: EventRing;
   readonly #metrics = new JobMetrics();
   readonly #recorder: History;

@@ -17,6 +17,7 @@
 #include "native/records.h"
 #include "native/unix.h"
 #include "batch-report.h"
+#include "inner.h"
 #include "resume.h"
 #include "services.h"
 #include "start-signals.h"
@@ -119,6 +120,8 @@ static int read_result(int fd, struct job *job)
 			fprintf(stderr, "plumpos resume: %s\n", text);
 		else if (strcmp(line, "starting") == 0)
 			start_signals_hold();
+		else if (strcmp(line, "confirm") == 0 && batch_await_confirmation())
+			send_all(fd, "\n", 1);
 		else if (strcmp(line, "warning") == 0)
 			warnings_raise(text);
 		else if (strcmp(line, "rewind") == 0)
@@ -141,10 +144,10 @@ static int read_result(int fd, struct job *job)
  */
 static int ask_once(const struct text *request, struct job *job, int *asked)
 {
-	int fd = unix_connect(RUN_SOCKET, 0);
+	int fd = unix_connect(inner_run_socket(), 0);
 	int error = errno;
 	if (fd < 0)
-		return error == EACCES || (error != ECONNREFUSED && access(RUN_DIR, F_OK) < 0) ? ASK_NO_AGENT : -1;
+		return error == EACCES || (error != ECONNREFUSED && !inner_is_active() && access(RUN_DIR, F_OK) < 0) ? ASK_NO_AGENT : -1;
 	*asked = 1;
 	int status = send_request(fd, request) == 0 ? read_result(fd, job) : -1;
 	close(fd);
@@ -188,6 +191,23 @@ int ask_run(const struct text *request, struct job *job, int keep_trying)
 	return status;
 }
 
+int ask_to_be_outer(void)
+{
+	static const char verb[] = "verb=outer";
+	const struct text request = { .bytes = (char *)verb, .length = sizeof verb };
+	char line[MAX_LINE];
+	for (int waited = 0; waited < AGENT_ABSENT_MS && inner_has_sockets(); waited += MAX_RETRY_MS) {
+		int fd = unix_connect(INNER_RUN_SOCKET, 0);
+		int is_answered = fd >= 0 && send_request(fd, &request) == 0 && read_line(fd, line) >= 0;
+		if (fd >= 0)
+			close(fd);
+		if (is_answered)
+			return strncmp(line, "ok", 2) == 0;
+		pause_ms(MAX_RETRY_MS);
+	}
+	return 0;
+}
+
 int no_agent(void)
 {
 	batch_report("home-gone", 1);
@@ -221,7 +241,7 @@ static void report_end(const struct job *job, int wait_status, int is_outlived, 
 	if (is_outlived)
 		text_record(&request, "outlived=1");
 	for (int tries = keep_trying ? 150 : 1; tries > 0; tries--) {
-		int fd = unix_connect(RUN_SOCKET, 0);
+		int fd = unix_connect(inner_run_socket(), 0);
 		int answered = fd >= 0 && send_request(fd, &request) == 0 && read_line(fd, line) >= 0;
 		if (answered && read_line(fd, usage) >= 0 && strncmp(usage, "usage ", 6) == 0)
 			batch_report_text("usage", usage + 6);
@@ -254,7 +274,7 @@ static int ask_progress(const struct job *job, struct text *request, char *line,
 	text_record(request, "verb=progress");
 	text_record(request, "id=%s", job->id);
 	text_record(request, "token=%s", job->token);
-	int fd = unix_connect(RUN_SOCKET, 0);
+	int fd = unix_connect(inner_run_socket(), 0);
 	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){ .tv_sec = timeout_s }, sizeof(struct timeval));
 	int result = fd < 0 || send_request(fd, request) < 0 || read_line(fd, line) < 0 ? -1 : 0;
 	if (fd >= 0)

@@ -38,6 +38,9 @@ struct generations {
  */
 int ask_run(const struct text *request, struct job *job, int keep_trying);
 
+/* Asks home to keep the job that this process is in, so that it can start inner jobs. Returns whether home agrees. */
+int ask_to_be_outer(void);
+
 /* Prints that there is no agent, and returns the exit status. */
 int no_agent(void);
 

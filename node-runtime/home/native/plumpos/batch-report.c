@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "native/io.h"
 #include "native/records.h"
 
 static int batch = -1;
@@ -37,6 +38,15 @@ void batch_report(const char *name, int value)
 	char text[16];
 	snprintf(text, sizeof text, "%d", value);
 	batch_report_text(name, text);
+}
+
+int batch_await_confirmation(void)
+{
+	static int is_confirmed;
+	char byte;
+	if (!is_confirmed && batch_report_text("confirm", "1"))
+		is_confirmed = read_some(batch, &byte, 1) == 1;
+	return is_confirmed;
 }
 
 void batch_report_failure(const char *text)

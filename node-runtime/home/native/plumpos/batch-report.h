@@ -10,6 +10,9 @@ void batch_report(const char *name, int value);
 /* Returns 0 if there is no batch. */
 int batch_report_text(const char *name, const char *text);
 
+/* Announces that the job is about to start, and waits until the parent has recorded that. Returns 0 if it has gone. */
+int batch_await_confirmation(void);
+
 /* Reports the end of home if that is what this message of the agent says. */
 void batch_report_failure(const char *text);
 

@@ -24,10 +24,26 @@ long batch_take_parent(void)
 	return parent;
 }
 
+/* Removes the variable, and returns its number or `absent`. */
+static long take_number(const char *name, long absent)
+{
+	const char *text = getenv(name);
+	long number = text == NULL ? absent : (long)read_number(text, MAX_PID);
+	unsetenv(name);
+	return number;
+}
+
 long batch_take_earlier_try(void)
 {
-	const char *text = getenv("PLUMPOS_RETRY_OF");
-	long pid = text == NULL ? 0 : (long)read_number(text, MAX_PID);
-	unsetenv("PLUMPOS_RETRY_OF");
-	return pid;
+	return take_number("PLUMPOS_RETRY_OF", 0);
+}
+
+int batch_take_inner(void)
+{
+	return (int)take_number(INNER_VARIABLE, -1);
+}
+
+int batch_take_confirmation(void)
+{
+	return take_number(CONFIRM_VARIABLE, 0) > 0;
 }

@@ -8,4 +8,10 @@ long batch_take_parent(void);
 /* Returns the PID of the batch's previous try at this job, or 0. */
 long batch_take_earlier_try(void);
 
+/* Inside a job, returns 1 if the batch starts inner jobs and 0 if it starts processes. Returns -1 outside a batch. */
+int batch_take_inner(void);
+
+/* Returns whether the job may start only after the parent has confirmed that. */
+int batch_take_confirmation(void);
+
 #endif

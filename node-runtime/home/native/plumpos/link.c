@@ -13,6 +13,7 @@
 #include "native/records.h"
 #include "native/unix.h"
 #include "batch-report.h"
+#include "inner.h"
 #include "local.h"
 #include "warnings.h"
 
@@ -34,7 +35,7 @@ void link_connect(struct link *link, const struct job *job)
 	if (link->stream.fd >= 0 || monotonic_ms() < link->retry_at)
 		return;
 	int length = snprintf(line, sizeof line, "%s %s\n", job->id, job->token);
-	int fd = unix_connect(RELAY_SOCKET, 0);
+	int fd = unix_connect(inner_relay_socket(), 0);
 	stream_open(&link->stream, fd);
 	link->length = 0;
 	if (fd < 0 || write_all(fd, line, (size_t)length) < 0 || fcntl(fd, F_SETFL, O_NONBLOCK) < 0)

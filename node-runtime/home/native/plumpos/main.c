@@ -28,6 +28,7 @@
 #include "deputy.h"
 #include "extras.h"
 #include "files.h"
+#include "inner.h"
 #include "jobserver.h"
 #include "options.h"
 #include "resume.h"
@@ -225,12 +226,6 @@ static int run_captured(const char *description)
 	return exit_like_job(status, &local);
 }
 
-/* A job has no agent and is already placed, so programs that it starts run directly inside it. */
-static int is_job(void)
-{
-	return access(SHIM_INSIDE, F_OK) == 0;
-}
-
 static int run_for_batch(char **program)
 {
 	int status, is_parent = batch_child_fork(&status);
@@ -251,8 +246,10 @@ static void warn_of_limit(const struct text *request, const char *key, const cha
 			warnings_raise(text);
 }
 
+/* A job that cannot start inner jobs runs the program itself. */
 static int run_inside_job(const struct options *options)
 {
+	rsh_refuse_inside_job();
 	int has_batch = batch_report_open();
 	warn_of_limit(&options->request, "mem=", "PLUMPOS_MEM", "--mem");
 	warn_of_limit(&options->request, "cpu=", "PLUMPOS_CPU", "--cpu");
@@ -293,16 +290,21 @@ static int start(const char *command, char **args)
 	struct options options;
 	struct text line = { 0 };
 	long batch = batch_take_parent(), retry_of = batch_take_earlier_try();
+	int inner = batch_take_inner();
 	options_parse(&options, command, args, batch > 0);
 	rsh_describe(&options.request);
 	if (batch > 0)
 		text_record(&options.request, "batch=%ld", batch);
 	if (batch > 0 && retry_of > 0)
 		text_record(&options.request, "retryof=%ld", retry_of);
+	if (batch_take_confirmation())
+		text_record(&options.request, "confirm=1");
 	if (options.help)
 		return exec_tools("help", (char *[]){ "help", strcmp(command, "sh") == 0 ? "sh" : "run", NULL });
-	if (is_job())
+	if (inner_is_active() && !(inner < 0 ? ask_to_be_outer() : inner > 0 && inner_has_sockets()))
 		return run_inside_job(&options);
+	if (inner_is_active())
+		text_record(&options.request, "inner=1");
 	int starter = options.detach ? starter_detach(125) : -1;
 	text_record(&line, "%d %d %d", starter, options.tty, strcmp(command, "sh") == 0);
 	line.bytes[--line.length] = '\n';
@@ -330,7 +332,7 @@ int main(int argc, char **argv)
 	if (argc > 1 && strcmp(name, "plumpos") == 0 && options_is_ours(argv[1]))
 		return start(argv[1], argv + 2);
 	if (argc > 1 && strcmp(name, "plumpos") == 0 && strcmp(argv[1], "rsh") == 0 && !rsh_wants_help(argv + 2))
-		return start("run", rsh_translate(argv + 2, is_job()));
+		return start("run", rsh_translate(argv + 2));
 	if (argc > 1 && strcmp(name, "plumpos") == 0 && strcmp(argv[1], "resume") == 0)
 		return resume(argv + 2);
 	return exec_tools(name, argv);

@@ -45,7 +45,7 @@ int rsh_wants_help(char **args)
 	return *args != NULL && (strcmp(*args, "--help") == 0 || strcmp(*args, "-h") == 0);
 }
 
-char **rsh_translate(char **args, int is_inside_job)
+char **rsh_translate(char **args)
 {
 	static char *run[9];
 	char *host = args[0], *shell = getenv("SHELL");
@@ -56,15 +56,18 @@ char **rsh_translate(char **args, int is_inside_job)
 	char *member = strncmp(host, PREFIX, strlen(PREFIX)) == 0 ? host + strlen(PREFIX) : host;
 	if (*member == 0 || strlen(host) > MAX_HOST_NAME || host[strspn(host, NAME_CHARACTERS)] != 0)
 		usage("plumpos rsh: '%s' is not the name of one member", host);
-	/* `run` would start the command inside this job, which is not where the launcher expects it. */
-	if (is_inside_job) {
-		fprintf(stderr, "plumpos rsh: a job cannot start another job on %s (PLUMP_REFUSED)\n", member);
-		fprintf(stderr, "  start mpirun outside of any job, with --mca plm_rsh_no_tree_spawn 1\n");
-		exit(FAILED);
-	}
 	host_name = host;
 	char *words[] = { "--on", member, "--scratch", "--no-tty", "--", shell == NULL || *shell == 0 ? "sh" : shell, "-c", join_words(args + 1) };
 	return memcpy(run, words, sizeof words);
+}
+
+void rsh_refuse_inside_job(void)
+{
+	if (host_name == NULL)
+		return;
+	fprintf(stderr, "plumpos rsh: this job cannot start another job on %s (PLUMP_REFUSED)\n", host_name);
+	fprintf(stderr, "  start mpirun outside of any job, with --mca plm_rsh_no_tree_spawn 1\n");
+	exit(FAILED);
 }
 
 void rsh_describe(struct text *request)

@@ -7,7 +7,10 @@
 int rsh_wants_help(char **args);
 
 /* Translates `HOST COMMAND…` into the arguments of `run`. On an error, prints it and exits. */
-char **rsh_translate(char **args, int is_inside_job);
+char **rsh_translate(char **args);
+
+/* If the command was `rsh`, prints an error and exits, because the launcher expects its program on another member. */
+void rsh_refuse_inside_job(void);
 
 /* Adds the job's host name to the request, if the command was `rsh`. */
 void rsh_describe(struct text *request);

@@ -19,6 +19,7 @@
 #include "native/clock.h"
 #include "native/tunnel.h"
 #include "native/unix.h"
+#include "inner.h"
 
 enum { REFRESH_MS = 1000, TASKS_PER_REFRESH = 2000, STATE_LISTEN = 10 };
 
@@ -56,30 +57,57 @@ void services_option(const char *record)
 	shares_network |= strcmp(record, "net=host") == 0;
 }
 
-/* Returns the family of the loopback address at which the socket accepts connections, or 0 if it accepts none there. */
-static int loopback_family(const struct inet_diag_msg *socket)
+/* A loopback address, in network order. `rank` is 0 for none, and the highest one wins if a port has several. */
+struct service {
+	int rank, family;
+	uint32_t ipv4;
+};
+
+enum { RANK_OTHER_IPV4 = 1, RANK_IPV6, RANK_LOCALHOST };
+
+static struct service ipv4_service(uint32_t address)
+{
+	if (address == 0 || address == htonl(INADDR_LOOPBACK))
+		return (struct service){ RANK_LOCALHOST, AF_INET, htonl(INADDR_LOOPBACK) };
+	/* A program that binds to the host name listens on 127.0.1.1 under Debian. */
+	return (struct service){ ntohl(address) >> 24 == IN_LOOPBACKNET ? RANK_OTHER_IPV4 : 0, AF_INET, address };
+}
+
+/* Returns the loopback address at which the socket accepts connections. */
+static struct service service_of(const struct inet_diag_msg *socket)
 {
 	const uint32_t *address = socket->id.idiag_src;
 	if (socket->idiag_family == AF_INET)
-		return address[0] == 0 || address[0] == htonl(INADDR_LOOPBACK) ? AF_INET : 0;
-	if (address[0] != 0 || address[1] != 0)
-		return 0;
-	if (address[2] == htonl(0xffff)) /* an IPv4-mapped address, as Java uses */
-		return address[3] == 0 || address[3] == htonl(INADDR_LOOPBACK) ? AF_INET : 0;
-	return address[2] == 0 && (address[3] == 0 || address[3] == htonl(1)) ? AF_INET6 : 0;
+		return ipv4_service(address[0]);
+	if (address[0] == 0 && address[1] == 0 && address[2] == htonl(0xffff)) /* IPv4-mapped, as Java uses */
+		return ipv4_service(address[3]);
+	int is_loopback = (address[0] | address[1] | address[2]) == 0 && (address[3] == 0 || address[3] == htonl(1));
+	return (struct service){ is_loopback ? RANK_IPV6 : 0, AF_INET6, 0 };
 }
 
-static void note_listener(const struct inet_diag_msg *socket, struct ports *ipv4, struct ports *ipv6)
+/* The result of a search: all ports, and the best address of the wanted one. */
+struct search {
+	struct ports ports;
+	unsigned wanted;
+	struct service found;
+};
+
+static void note_listener(const struct inet_diag_msg *socket, struct search *search)
 {
-	int family = loopback_family(socket);
+	struct service service = service_of(socket);
 	unsigned port = ntohs(socket->id.idiag_sport);
+	/* In the network of an outer job, every listener is the user's or stands for one of hers at home. */
+	int is_own = socket->idiag_uid == geteuid() || inner_is_active();
 	/* The job itself must be able to bind a port that it publishes. */
-	if (family != 0 && socket->idiag_uid == geteuid() && !has(&published, port))
-		add(family == AF_INET ? ipv4 : ipv6, port);
+	if (service.rank == 0 || !is_own || has(&published, port))
+		return;
+	add(&search->ports, port);
+	if (port == search->wanted && service.rank > search->found.rank)
+		search->found = service;
 }
 
 /* Lists the user's listening ports with sock_diag(7). /proc/net/tcp would walk the table of all connections too. */
-static void find_listeners(struct ports *ipv4, struct ports *ipv6)
+static void find_listeners(struct search *search)
 {
 	struct {
 		struct nlmsghdr header;
@@ -95,7 +123,7 @@ static void find_listeners(struct ports *ipv4, struct ports *ipv6)
 		for (struct nlmsghdr *message = (void *)buffer; !is_done && NLMSG_OK(message, left); message = NLMSG_NEXT(message, left)) {
 			is_done = message->nlmsg_type != TCPDIAG_GETSOCK;
 			if (!is_done)
-				note_listener(NLMSG_DATA(message), ipv4, ipv6);
+				note_listener(NLMSG_DATA(message), search);
 		}
 	}
 	close(fd);
@@ -103,9 +131,9 @@ static void find_listeners(struct ports *ipv4, struct ports *ipv6)
 
 static struct ports reachable_ports(void)
 {
-	struct ports all = forwarded;
-	find_listeners(&all, &all);
-	return all;
+	struct search search = { .ports = forwarded };
+	find_listeners(&search);
+	return search.ports;
 }
 
 void services_describe(struct text *request)
@@ -117,9 +145,10 @@ void services_describe(struct text *request)
 		text_record(request, "forward=%u", announced.at[i]);
 }
 
-static int connect_loopback(int family, unsigned port)
+static int connect_loopback(struct service service, unsigned port)
 {
-	struct sockaddr_in ipv4 = { .sin_family = AF_INET, .sin_port = htons((uint16_t)port), .sin_addr = { htonl(INADDR_LOOPBACK) } };
+	int family = service.family;
+	struct sockaddr_in ipv4 = { .sin_family = AF_INET, .sin_port = htons((uint16_t)port), .sin_addr = { service.ipv4 } };
 	struct sockaddr_in6 ipv6 = { .sin6_family = AF_INET6, .sin6_port = ipv4.sin_port, .sin6_addr = IN6ADDR_LOOPBACK_INIT };
 	int fd = socket(family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	int result = family == AF_INET ? connect(fd, (struct sockaddr *)&ipv4, sizeof ipv4) : connect(fd, (struct sockaddr *)&ipv6, sizeof ipv6);
@@ -132,14 +161,14 @@ static int connect_loopback(int family, unsigned port)
 /* The owner of a port is checked for each connection, because another user may have taken it since it was announced. */
 static int connect_service(unsigned port)
 {
-	struct ports ipv4 = { .count = 0 }, ipv6 = { .count = 0 };
+	struct search search = { .wanted = port };
 	const char *agent = getenv("SSH_AUTH_SOCK");
 	if (port == PORT_SSH_AGENT)
 		return forwards_agent && agent != NULL ? unix_connect(agent, SOCK_NONBLOCK) : -1;
-	find_listeners(&ipv4, &ipv6);
-	if (has(&ipv6, port) && !has(&ipv4, port))
-		return connect_loopback(AF_INET6, port);
-	return has(&ipv4, port) || has(&forwarded, port) ? connect_loopback(AF_INET, port) : -1;
+	find_listeners(&search);
+	if (search.found.rank > 0)
+		return connect_loopback(search.found, port);
+	return has(&forwarded, port) ? connect_loopback(ipv4_service(0), port) : -1;
 }
 
 void services_open(void)

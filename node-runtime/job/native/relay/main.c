@@ -21,7 +21,7 @@
 #include "overlay.h"
 #include "pair.h"
 
-enum { POLL_LOCAL, POLL_CONTROL, POLL_OVERLAY, POLL_PAIRS, TICK_MS = 1000 };
+enum { POLL_LOCAL, POLL_INNER, POLL_CONTROL, POLL_OVERLAY, POLL_PAIRS, TICK_MS = 1000 };
 
 static struct pair *pairs;
 static int pair_count;
@@ -116,7 +116,7 @@ static void sweep(void)
 	}
 }
 
-static void serve(int local, int ctl)
+static void serve(int local, int inner, int ctl)
 {
 	struct pollfd *fds = NULL;
 	int control_client = -1; /* the agent's connection, whose request may arrive later */
@@ -126,6 +126,7 @@ static void serve(int local, int ctl)
 			fds = larger;
 		nfds_t count = POLL_PAIRS;
 		fds[POLL_LOCAL] = (struct pollfd){ .fd = local, .events = POLLIN };
+		fds[POLL_INNER] = (struct pollfd){ .fd = inner, .events = POLLIN };
 		fds[POLL_CONTROL] = (struct pollfd){ .fd = control_client < 0 ? ctl : control_client, .events = POLLIN };
 		fds[POLL_OVERLAY] = (struct pollfd){ .fd = overlay_listener(), .events = POLLIN };
 		for (struct pair *pair = pairs; pair != NULL; pair = pair->next, count += 2)
@@ -142,9 +143,21 @@ static void serve(int local, int ctl)
 		sweep();
 		if (fds[POLL_LOCAL].revents)
 			accept_one(local);
+		if (fds[POLL_INNER].revents)
+			accept_one(inner);
 		if (fds[POLL_OVERLAY].revents)
 			accept_one(fds[POLL_OVERLAY].fd);
 	}
+}
+
+/* Returns -1 on a node, which lacks the directory, and if a relay of another mount namespace has the socket. */
+static int listen_for_inner_jobs(void)
+{
+	int other = unix_connect(INNER_RELAY_SOCKET, 0);
+	if (other < 0)
+		return unix_listen(INNER_RELAY_SOCKET, 0666);
+	close(other);
+	return -1;
 }
 
 int main(void)
@@ -165,5 +178,5 @@ int main(void)
 		perror("relay: " RELAY_SOCKET);
 		return 1;
 	}
-	serve(local, ctl);
+	serve(local, listen_for_inner_jobs(), ctl);
 }

@@ -5,19 +5,12 @@ import type { ViewProps } from '../actions.ts';
 import { countText, sentence } from '../format.ts';
 import { type Column, SortedTable } from '../sorted-table.tsx';
 import { JOB_COLUMNS } from './job-columns.tsx';
+import { Sweeps } from './sweeps.tsx';
 
 export function JobsView({ snapshot, actions }: ViewProps) {
   const { jobs, refusals, user, queued } = snapshot;
   const [filter, setFilter] = useState('');
-  const words = filter
-    .toLowerCase()
-    .split(' ')
-    .filter((word) => word !== '');
-  const matches = ({ pid, host, state, locked, command }: JobRow) => {
-    const text = `${pid} ${host} ${state} ${locked ? 'locked' : ''} ${command}`.toLowerCase();
-    return words.every((word) => text.includes(word));
-  };
-  const shown = words.length === 0 ? jobs : jobs.filter(matches);
+  const shown = matching(jobs, filter);
   const total = jobs.filter(({ state }) => state !== 'queued').length + queued;
   const { pid, user: uid, ...others } = JOB_COLUMNS;
   const link = (job: JobRow) => (
@@ -51,6 +44,7 @@ export function JobsView({ snapshot, actions }: ViewProps) {
           Start a job
         </button>
       </div>
+      <Sweeps sweeps={snapshot.sweeps} />
       <Runs snapshot={snapshot} actions={actions} />
       <div class="panel">
         {shown.length === 0 ? (
@@ -65,6 +59,18 @@ export function JobsView({ snapshot, actions }: ViewProps) {
       </div>
     </>
   );
+}
+
+function matching(jobs: readonly JobRow[], filter: string): readonly JobRow[] {
+  const words = filter
+    .toLowerCase()
+    .split(' ')
+    .filter((word) => word !== '');
+  const matches = ({ pid, host, state, locked, command }: JobRow) => {
+    const text = `${pid} ${host} ${state} ${locked ? 'locked' : ''} ${command}`.toLowerCase();
+    return words.every((word) => text.includes(word));
+  };
+  return words.length === 0 ? jobs : jobs.filter(matches);
 }
 
 /** An ended job is no longer in the table, so this list leads to its output. */

@@ -1,0 +1,40 @@
+// The supervisor's writes to the table `tasks`.
+import type { Store } from '../../../client/store/store.ts';
+import { readTasks, removeEndedLaunches, type Task } from '../tasks.ts';
+import { HOME_DOWN, type Result } from './task-run.ts';
+
+/** Slurm's default MaxBatchRequeue. */
+const MAX_RESTARTS = 5;
+/** sacct remembers a job for this long after the last of its tasks has ended. */
+const KEPT_MS = 30 * 86_400_000;
+
+/** Returns false if the task has been cancelled. Once this is on the disk, the task never starts again unasked. */
+export function recordStart(store: Store, { id }: Task, pid: number): boolean {
+  const sql = "UPDATE tasks SET state = 'RUNNING', pid = ?, started = ? WHERE id = ? AND state = 'PENDING'";
+  return store.run(sql, pid, Date.now(), id) === 1;
+}
+
+/** A task that has been cancelled meanwhile ends as CANCELLED, whatever its result is. Call it in a transaction. */
+export function recordResult(store: Store, { id, number, restarts, definition }: Task, result: Result): void {
+  const requeues = result.isLost === true && definition.requeues && restarts < MAX_RESTARTS;
+  const again = `UPDATE tasks SET state = 'PENDING', pid = NULL, started = NULL, restarts = ?
+    WHERE id = ? AND state IN ('PENDING', 'RUNNING')`;
+  if ((requeues || result.state === 'PENDING') && store.run(again, restarts + Number(requeues), id) === 1) return;
+  const { state, status = null, signal = null, host = null, cpuMs = null, peakBytes = null, reason = null } = result;
+  const end = `UPDATE tasks SET state = iif(state = 'COMPLETING', 'CANCELLED', ?), ended = ?, status = ?, signal = ?,
+    host = ?, cpuMs = ?, peakBytes = ?, reason = ? WHERE id = ? AND ended IS NULL`;
+  store.run(end, state, Date.now(), status, signal, host, cpuMs, peakBytes, reason, id);
+  removeEndedLaunches(store, [number]);
+}
+
+/** Ends or requeues the tasks that were running when the previous supervisor ended, and forgets old jobs. */
+export function recoverTasks(store: Store): void {
+  store.transaction(() => {
+    for (const task of readTasks(store, 'ended IS NULL AND started IS NOT NULL')) recordResult(store, task, HOME_DOWN);
+    // A job that is still waiting may depend on an old one.
+    if (store.all('SELECT 1 FROM tasks WHERE ended IS NULL LIMIT 1').length > 0) return;
+    const old = 'SELECT number FROM jobs WHERE submitted < ?1 EXCEPT SELECT number FROM tasks WHERE ended >= ?1';
+    for (const table of ['tasks', 'jobs'])
+      store.run(`DELETE FROM ${table} WHERE number IN (${old})`, Date.now() - KEPT_MS);
+  });
+}

@@ -1,0 +1,76 @@
+// Turns tasks into the lines that squeue and sacct show, and formats their times as Slurm does.
+import { agentClient } from '../../client/agent-client.ts';
+import type { Store } from '../../client/store/store.ts';
+import { indexesText } from './array-indexes.ts';
+import { outcomeOf } from './dependency.ts';
+import { idText, type Task } from './tasks.ts';
+
+/** One task, or all pending tasks of an array. */
+export interface Line extends Task {
+  /** The id as users see it, such as `12_3` or `12_[4-9]`. */
+  readonly shownId: string;
+  readonly shownIndex: string;
+  readonly reason: string;
+  readonly seconds: number;
+}
+
+/** @param foldsArrays whether the pending tasks of an array share one line */
+export async function linesOf(store: Store | undefined, tasks: readonly Task[], foldsArrays: boolean): Promise<Line[]> {
+  const isRunning = ({ started, ended }: Task) => started !== null && ended === null;
+  const jobs = tasks.some(isRunning)
+    ? await agentClient()
+        .jobs.list()
+        .catch(() => [])
+    : [];
+  const hosts = new Map(jobs.map(({ pid, host }) => [pid, host]));
+  const reasons = new Map<number, string>();
+  const isFolded = ({ state, arrayIndex }: Task) => foldsArrays && state === 'PENDING' && arrayIndex !== null;
+  const groups = Map.groupBy(tasks, (task) => (isFolded(task) ? -task.number : task.id));
+  return [...groups.values()].map((group) => {
+    const task = group[0] as Task;
+    const { number, state, started, ended, pid, definition } = task;
+    if (state === 'PENDING' && !reasons.has(number)) reasons.set(number, pendingReason(store as Store, task));
+    const indexes = isFolded(task)
+      ? indexesText(
+          group.map(({ arrayIndex }) => arrayIndex ?? 0),
+          definition.maxRunning,
+        )
+      : undefined;
+    // Copying the rows would double the time for a large array.
+    return Object.assign(task, {
+      shownId: indexes === undefined ? idText(task) : `${number}_[${indexes}]`,
+      shownIndex: indexes ?? `${task.arrayIndex ?? 'N/A'}`,
+      host: (isRunning(task) ? hosts.get(pid ?? 0) : undefined) ?? task.host,
+      reason: (state === 'PENDING' ? reasons.get(number) : task.reason) ?? 'None',
+      seconds: started === null ? 0 : Math.max(0, Math.floor(((ended ?? Date.now()) - started) / 1000)),
+    });
+  });
+}
+
+function pendingReason(store: Store, { number, definition: { dependency, maxRunning = Infinity } }: Task): string {
+  const outcome = outcomeOf(store, dependency);
+  if (outcome !== 'met') return outcome === 'open' ? 'Dependency' : 'DependencyNeverSatisfied';
+  const running = store.all("SELECT 1 FROM tasks WHERE number = ? AND state = 'RUNNING'", number).length;
+  return running >= maxRunning ? 'JobArrayTaskLimit' : 'Resources';
+}
+
+const twoDigits = (value: number) => `${value}`.padStart(2, '0');
+
+/** Returns `[D-]HH:MM:SS`. With `isShort`, the leading fields appear only as needed, as in squeue's `0:05`. */
+export function spanText(seconds: number, isShort = false): string {
+  const [days, hours, minutes] = [seconds / 86_400, (seconds / 3600) % 24, (seconds / 60) % 60].map(Math.floor);
+  const clock = [hours, minutes, seconds % 60].map((value = 0) => twoDigits(value)).join(':');
+  if (days !== 0) return `${days}-${clock}`;
+  return isShort ? clock.replace(/^(?:00:)?0?/, '') : clock;
+}
+
+/** Returns the local time as `2026-12-31T17:05:00`, or `absent`. */
+export function timeText(ms: number | null, absent: string): string {
+  if (ms === null) return absent;
+  return new Date(ms - 60_000 * new Date(ms).getTimezoneOffset()).toISOString().slice(0, 19);
+}
+
+export function memoryText(megabytes: number | undefined): string {
+  if (megabytes === undefined) return '0';
+  return megabytes % 1024 === 0 ? `${megabytes / 1024}G` : `${megabytes}M`;
+}
