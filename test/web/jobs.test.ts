@@ -171,3 +171,48 @@ test.serial('the form starts a job with the options of run, and the page shows i
   await page.getByText('The job has ended with exit status 3.').waitFor();
   await output.filter({ hasText: 'the last line' }).waitFor();
 });
+
+test.serial(
+  "the job list shows the user's detached sweeps with their progress, and their commands as text",
+  async (t) => {
+    const cluster = quietCluster();
+    const common = { directory: '/', joblog: '/log', submitted: '2030-01-01T20:00:00Z', total: 200 };
+    cluster.sweeps = async () => [
+      {
+        ...common,
+        number: 6,
+        state: 'failed',
+        command: 'gzip {}',
+        done: 200,
+        failed: 2,
+        ended: '2030-01-01T21:00:00Z',
+      },
+      {
+        ...common,
+        number: 7,
+        state: 'running',
+        command: './sim <b>{}',
+        done: 50,
+        failed: 0,
+        expectedEnd: '2030-01-02T06:00:00Z',
+      },
+      {
+        ...common,
+        number: 8,
+        state: 'waiting',
+        command: 'true',
+        done: 0,
+        failed: 0,
+        text: 'the directory /mnt/usb does not exist',
+      },
+    ];
+    const { page } = await open(t, cluster, { view: 'jobs' });
+    const rows = page.getByRole('region', { name: 'Detached sweeps' }).getByRole('listitem');
+    await rows.first().waitFor();
+    const [waiting, running, failed] = (await rows.allInnerTexts()).map((text) => text.replace(/\s+/g, ' '));
+    t.is(waiting, 'Sweep 8 true 0 of 200; waiting: the directory /mnt/usb does not exist');
+    t.regex(running ?? '', /^Sweep 7 \.\/sim <b>\{\} 50 of 200; expected end .*Jan/);
+    t.regex(failed ?? '', /^Sweep 6 gzip \{\} 200 of 200, 2 failed; failed .*Jan/);
+    t.is(await page.getByRole('progressbar', { name: 'Progress of sweep 7' }).getAttribute('value'), '50');
+  },
+);

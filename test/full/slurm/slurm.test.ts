@@ -1,0 +1,163 @@
+// Slurm's commands run ordinary jobs, and report them as Slurm does.
+import test from 'ava';
+import { killAgent } from '../../helpers/agents.ts';
+import { upForJobs } from '../../helpers/jobs-room.ts';
+import { LabUnderTest, nativeOr } from '../../helpers/lab.ts';
+import { scriptFile, userShell } from '../../helpers/user-shell.ts';
+
+const NODES = ['n1', 'n2'];
+const lab = new LabUnderTest();
+
+test.before(() => upForJobs(lab, NODES, ...nativeOr()));
+test.after.always(() => lab[Symbol.asyncDispose]());
+
+const sh = userShell(lab, 'slurm');
+const HELD = 'while [ -e hold ]; do sleep 0.1; done';
+const resultOf = (ids: string) => `sacct -nXP -o state,exitcode -j ${ids} | xargs`;
+/** Slurm's shortest time limit is a minute, so this job runs beside the other tests. */
+let limited = '';
+
+test.serial('a job with a time limit starts', async (t) => {
+  const script = `#!/bin/sh\n#SBATCH -t 0:05 --signal=B:USR1@55 -w n2 -o limited\ntrap 'echo warned' USR1\nwhile :; do sleep 1; done`;
+  limited = await sh(`${scriptFile('limited.sh', script)}sbatch --parsable limited.sh`);
+  await sh.until(`squeue -h -j ${limited} -o %T%N`, 'RUNNINGn2');
+  t.is(await sh(`squeue -h -j ${limited} -o %l`), '1:00');
+});
+
+test.serial(
+  'a script gets its directives, arguments, directory, files, CPUs and variables as they were submitted',
+  async (t) => {
+    const script = `#!/bin/bash
+#SBATCH --job-name="two words" # a comment
+#SBATCH --chdir=work -o logs/%x-%j.out --err logs/%5j.err
+#SBATCH -c 1 --mem=256M
+echo "$1|$(pwd)|$(nproc)|$SLURM_JOB_ID $SLURM_CPUS_PER_TASK $SLURM_MEM_PER_NODE $SLURM_SUBMIT_DIR|$KEPT,$SET,$DROPPED"
+#SBATCH --this-comes-too-late
+echo trouble >&2; exit 3`;
+    const first = await sh(`mkdir -p work; touch hold; sbatch --parsable -w n1 --wrap '${HELD}'`);
+    const submit = `KEPT=k DROPPED=d sbatch -c 2 -d afterany:${first} --export=KEPT,SET=s job.sh 'an argument'`;
+    const [, id = ''] = /^Submitted batch job (\d+)$/.exec(await sh(`${scriptFile('job.sh', script)}${submit}`)) ?? [];
+    t.is(await sh(`squeue -h -j ${id} -o '%j|%t|%C|%m|%R'`), 'two words|PD|2|256M|(Dependency)');
+    await sh('echo changed >job.sh; rm hold');
+    await sh.until(resultOf(id), 'FAILED|3:0');
+    const expected = `an argument|/home/alice/slurm/work|2|${id} 2 256 /home/alice/slurm|k,s,`;
+    t.is(
+      await sh(`cat 'work/logs/two words-${id}.out'; head -n 1 work/logs/${id.padStart(5, '0')}.err`),
+      `${expected}\ntrouble`,
+    );
+  },
+);
+
+test.serial('an array keeps to its maximum, and dependencies wait for all of it', async (t) => {
+  const task = 'mkdir lock || exit 9; sleep 0.2; rmdir lock; echo $SLURM_ARRAY_TASK_ID of $SLURM_ARRAY_TASK_COUNT';
+  const good = await sh(`touch hold; sbatch --parsable -a 1-7:2%1 --wrap '${HELD}; ${task}'`);
+  const bad = await sh(`sbatch --parsable -a 0-1 --wrap 'exit $SLURM_ARRAY_TASK_ID'`);
+  const after = (dependency: string) => `sbatch --parsable -d ${dependency} --wrap 'cat slurm-${good}_*.out'`;
+  const dependencies = [`afterok:${good}`, `afterok:${good}:${bad}`, `afterany:${good}:${bad}`, `afterok:${bad}_0`];
+  await sh.until(`squeue -h -j ${good} -o '%i %t %r'`, `${good}_[3,5,7%1] PD JobArrayTaskLimit\n${good}_1 R None`);
+  const [ok, never, any, one] = (await sh(dependencies.map(after).join('; '))).split('\n');
+  await sh('rm hold');
+  await sh.until(resultOf(`${ok},${any},${one}`), 'COMPLETED|0:0 COMPLETED|0:0 COMPLETED|0:0');
+  t.is(await sh(`cat slurm-${ok}.out`), '1 of 4\n3 of 4\n5 of 4\n7 of 4');
+  t.is(
+    await sh(`squeue -h -j ${never} -o '%t %r'; scancel ${never}; ${resultOf(`${never}`)}`),
+    'PD DependencyNeverSatisfied\nCANCELLED by 1000|0:0',
+  );
+  t.like(await sh.try(`sbatch -W -d afterok:${bad} --kill-on-invalid-dep=yes --wrap true`), { status: 1 });
+  t.like(await sh.try(`sbatch -W -a 4-5 --wrap 'exit $SLURM_ARRAY_TASK_ID'`), { status: 5 });
+});
+
+test.serial('a job migrates, outlives a restart of the agent, takes a signal, and leaves no process', async (t) => {
+  const job = `trap "echo signalled" USR2; sleep 600 & echo $$ >pid; ${HELD}; echo finished`;
+  const id = await sh(`touch hold; rm -f pid; sbatch --parsable -x n2 -o moved --wrap '${job}'`);
+  const pid = await sh('until [ -s pid ]; do sleep 0.1; done; cat pid');
+  const target = (await sh(`squeue -h -j ${id} -o %N`)) === 'head' ? 'n1' : 'head';
+  await sh(`plumpos migrate ${pid} ${target}`);
+  await lab.on('head', 'sh', '-c', killAgent(true));
+  await sh.until(`squeue -h -j ${id} -o '%t %N'`, `R ${target}`);
+  await sh(`scancel --batch --signal=USR2 ${id}`);
+  await sh.until('cat moved', 'signalled');
+  await sh('rm hold');
+  await sh.until(resultOf(id), 'COMPLETED|0:0');
+  t.is(await sh('cat moved'), 'signalled\nfinished');
+  await sh.until(`plumpos ps --json | grep -c '"pid":${pid},'`, '0');
+});
+
+test.serial("Nextflow's calls submit, poll and cancel its jobs", async (t) => {
+  const run = (name: string, command: string) => `#!/bin/bash
+#SBATCH -J nf-ALIGN_(${name})
+#SBATCH -o /home/alice/slurm/${name}.log
+#SBATCH --no-requeue
+#SBATCH --signal B:USR2@30
+#SBATCH -c 1
+#SBATCH -t 01:00:00
+#SBATCH --mem 100M
+# NEXTFLOW TASK: ALIGN (${name})
+trap 'echo $? >${name}.exitcode' EXIT; trap 'exit 143' TERM
+${command}`;
+  const submit = async (name: string, command: string) =>
+    /^Submitted batch job (\d+)$/.exec(
+      await sh(`${scriptFile('.command.run', run(name, command))}sbatch .command.run 2>&1`),
+    )?.[1];
+  const [good, bad, long] = [
+    await submit('good', 'true'),
+    await submit('bad', 'false'),
+    await submit('long', 'touch begun; sleep 600'),
+  ];
+  const poll = `ls begun; squeue --noheader -o '%i %t' -t all -u alice | grep -E '^(${good}|${bad}|${long}) ' | sort -n`;
+  await sh.until(poll, `begun\n${good} CD\n${bad} F\n${long} R`);
+  await sh(`scancel ${long}`);
+  await sh.until(poll, `begun\n${good} CD\n${bad} F\n${long} CA`);
+  t.is(await sh('cat good.exitcode bad.exitcode long.exitcode | xargs'), '0 1 143');
+});
+
+test.serial('site options get one notice, and what cannot run is refused without a job', async (t) => {
+  const ignored = await sh.try('sbatch -p long -A physics --mail-type=END --wrap true');
+  t.regex(ignored.stdout, /^Submitted batch job \d+\n$/);
+  t.regex(ignored.stderr, /^sbatch: .* ignores --partition, --account, --mail-type\n$/);
+  t.regex(await sh(`sbatch -p long --wrap true 2>&1 | cut -d ' ' -f 4`), /^\d+$/);
+  const before = await sh('sacct -nX --array | wc -l');
+  for (const [args, message] of [
+    ['-N 2 --wrap true', /several nodes/],
+    ['--gres gpu:1 --wrap true', /no GPUs/],
+    ['-c 64 --wrap true', /Requested node configuration is not available/],
+    ['-d afterok:999999 --wrap true', /you have no job 999999/],
+    ['missing.sh', /Unable to open file missing.sh/],
+  ] as const) {
+    const ended = await sh.try(`sbatch ${args}`);
+    t.like(ended, { status: 1, stdout: '' }, args);
+    t.regex(ended.stderr, message);
+  }
+  t.is(await sh('sacct -nX --array | wc -l'), before);
+  t.is(await userShell(lab, '.', 'bob')('sacct -nX; squeue -h -t all'), '');
+});
+
+test.serial('an array of 10,000 is one line of squeue, and scancel ends a part of it or all', async (t) => {
+  const id = await sh(`sbatch --parsable -J many -a 1-10000 -w n1 -o /dev/null --wrap 'sleep 600'`);
+  await sh.until(`squeue -h -n many -o '%i %t'`, `${id}_[2-10000] PD\n${id}_1 R`);
+  t.is(
+    await sh(`scancel '${id}_[2-5]' ${id}_9; squeue -h -n many -t pd -o %i; squeue -hr -n many | wc -l`),
+    `${id}_[6-8,10-10000]\n9995`,
+  );
+  await sh(`scancel ${id}`);
+  await sh.until('squeue -h -n many', '');
+  t.is(await sh(`sacct -nP -j ${id} -o jobid,state | grep -c CANCELLED`), '10001');
+});
+
+test.serial('the job with the time limit was warned and then ended', async (t) => {
+  await sh.until(`sacct -nXP -o state -j ${limited}`, 'TIMEOUT');
+  t.regex(await sh('cat limited'), /^warned\n.*CANCELLED DUE TO TIME LIMIT/);
+});
+
+test.serial('a job that loses its host fails, and one with --requeue starts again', async (t) => {
+  const job = (options: string) =>
+    `sbatch --parsable ${options} --wrap 'echo run $SLURM_RESTART_COUNT; [ "$SLURM_RESTART_COUNT" ] || sleep 600'`;
+  const ids = (await sh(`${job('-w n1 -o lost')}; ${job('-w n2 -o requeued --requeue --open-mode=append')}`)).replace(
+    '\n',
+    ',',
+  );
+  await sh.until('cat lost requeued | xargs', 'run run');
+  for (const action of ['kill', 'start']) await Promise.all(NODES.map((name) => lab.ok(action, name)));
+  await sh.until(resultOf(ids), 'NODE_FAIL|125:0 COMPLETED|0:0');
+  t.is(await sh('grep ^run requeued | xargs'), 'run run 1');
+});
