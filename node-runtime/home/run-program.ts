@@ -200,8 +200,11 @@ function namesFor({ program: { env } }: RunRequest): Partial<JobSpec> {
 /** @throws PlumpError PLUMP_USAGE if the mask allows no member */
 function maskFor({ members, outer }: RunDeps, where: RunRequest['where'], request: RunRequest) {
   const own = maskOfNames(members, request);
-  const mask = outer === undefined ? own : inheritedMask(own, outer.job.options, members);
-  checkMask(mask, typeof where === 'object' ? members.filter(({ overlay }) => where.includes(overlay)) : members);
+  const named = typeof where === 'object' ? members.filter(({ overlay }) => where.includes(overlay)) : members;
+  checkMask(own, named);
+  if (outer === undefined) return own;
+  const mask = inheritedMask(own, outer.job.options, members);
+  checkMask(mask, named, 'the --on, --only or --not of the job around it');
   return mask;
 }
 

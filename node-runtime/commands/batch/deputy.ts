@@ -50,6 +50,7 @@ export class Deputy {
       args: ['run', '--no-tty', ...args],
       env: {
         ...env,
+        PLUMPOS_DETACH: undefined,
         [C_CONSTANTS.BATCH_REPORT_VARIABLE]: String(REPORT_FD),
         [C_CONSTANTS.INNER_VARIABLE]: place.jobs === undefined ? '0' : '1',
         [C_CONSTANTS.CONFIRM_VARIABLE]: confirm && '1',

@@ -11,11 +11,13 @@ export const NEWLINE = 0x0a;
 
 /** A temporary file without a name, so that nothing is left behind however the batch ends. */
 export class Spool implements Disposable {
+  /** Replaces TMPDIR. */
+  static directory: string | undefined;
   readonly fd: number;
 
   /** @throws PlumpError PLUMP_DISK */
   constructor() {
-    const file = path.join(os.tmpdir(), `plumpos-batch-${randomUUID()}`);
+    const file = path.join(Spool.directory ?? os.tmpdir(), `plumpos-batch-${randomUUID()}`);
     try {
       this.fd = openSync(file, 'wx+', 0o600);
       unlinkSync(file);
@@ -56,7 +58,7 @@ export class Spool implements Disposable {
 }
 
 function diskError(operation: string, cause: unknown): PlumpError {
-  const message = `cannot ${operation} a temporary file in ${os.tmpdir()}: ${messageOf(cause)}`;
+  const message = `cannot ${operation} a temporary file in ${Spool.directory ?? os.tmpdir()}: ${messageOf(cause)}`;
   const hint =
     (cause as NodeJS.ErrnoException).code === 'EMFILE'
       ? "use a lower -j, or raise the limit with 'ulimit -n'"

@@ -55,6 +55,9 @@ function problemOf(text: string): string | undefined {
   if (!text.startsWith('#!'))
     return 'This does not look like a batch script. The first line must start with #! followed by the path to an interpreter, such as #!/bin/sh';
   if (text.includes('\0')) return 'Batch script contains a NUL byte';
+  // A script would go on after the missing command, and could end with status 0.
+  const step = text.split('\n').findIndex((line) => /^\s*(?:time\s+)?srun\s/.test(line));
+  if (step >= 0) return `line ${step + 1} of the script calls srun, which PlumpOS lacks; start the program directly`;
   return /\r\n|^[^\n]*\r/.test(text)
     ? 'Batch script contains DOS line breaks (\\r\\n) instead of UNIX line breaks (\\n)'
     : undefined;

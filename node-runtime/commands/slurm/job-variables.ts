@@ -56,7 +56,7 @@ export function submissionVariables(
     SLURM_LOCALID: 0,
     SLURM_CPUS_ON_NODE: cpus,
     SLURM_JOB_CPUS_PER_NODE: cpus,
-    SLURM_CPUS_PER_TASK: cpus / tasks,
+    SLURM_CPUS_PER_TASK: options['cpus-per-task'] === undefined ? undefined : cpus / tasks,
     SLURM_TASKS_PER_NODE: tasks,
     SLURM_NTASKS: hasTasks ? tasks : undefined,
     SLURM_NPROCS: hasTasks ? tasks : undefined,

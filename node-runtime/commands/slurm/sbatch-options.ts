@@ -7,7 +7,7 @@ import { type Given, getopt, usage } from './getopt.ts';
 const ignored = { type: 'string', help: 'ignored with a notice' } as const;
 const noGpu = { type: 'string', help: 'refused, because jobs have no GPU' } as const;
 
-/** They only name something of a site. */
+/** They only name something of a site, or tune its scheduler. */
 export const IGNORED_OPTIONS = {
   partition: { ...ignored, short: 'p' },
   account: { ...ignored, short: 'A' },
@@ -18,6 +18,14 @@ export const IGNORED_OPTIONS = {
   comment: ignored,
   'mail-type': ignored,
   'mail-user': ignored,
+  constraint: { ...ignored, short: 'C' },
+  hint: ignored,
+  'threads-per-core': ignored,
+  'ntasks-per-core': ignored,
+  tmp: ignored,
+  nice: { ...ignored, implied: '' },
+  'no-kill': { ...ignored, implied: '' },
+  'get-user-env': { ...ignored, implied: '' },
 } as const;
 
 export const GPU_OPTIONS = {

@@ -10,7 +10,7 @@ import type { Io } from '../../cli/verb.ts';
 import { agentClient } from '../../client/agent-client.ts';
 import { retryWhileAgentRestarts } from '../../client/agent-restarts.ts';
 import { ownDirectory, Store } from '../../client/store/store.ts';
-import { ownSurroundings } from '../sweeps/surroundings.ts';
+import { checkIsText, ownSurroundings } from '../sweeps/surroundings.ts';
 import { parseArray } from './array-indexes.ts';
 import { readScript } from './batch-script.ts';
 import { checkDependency, parseDependency } from './dependency.ts';
@@ -38,6 +38,8 @@ async function submit({ given, words: [name, ...args] }: Arguments<typeof SBATCH
   const script = await readScript(name, given.wrap, io);
   const options = mergeOptions(given.wrap === undefined ? textOf(script.text) : '', io.env, given);
   if (given.wrap === undefined && options.wrap !== undefined) throw usage('--wrap belongs on the command line');
+  const { comment: _comment, ...used } = options;
+  checkIsText([io.cwd, ...args, ...Object.values(used)]);
   const needs = readNeeds(options);
   const array = options.array === undefined ? undefined : parseArray(options.array);
   const dependency = parseDependency(options.dependency ?? '');
@@ -55,6 +57,7 @@ async function submit({ given, words: [name, ...args] }: Arguments<typeof SBATCH
     command: script.file,
     cpus,
     memoryMB,
+    runOptions,
     minutes,
     maxRunning: array?.maxRunning,
     dependency,
@@ -67,7 +70,7 @@ async function submit({ given, words: [name, ...args] }: Arguments<typeof SBATCH
     ...exportedVariables(own.env, options.export),
     ...submissionVariables(definition, needs, options, submission),
   };
-  const launch: JobLaunch = { ...own, env, ...files, script: script.text, args, runOptions, warning };
+  const launch: JobLaunch = { ...own, env, ...files, script: script.text, args, warning };
   using store = new Store();
   await store.submit(() => {
     if (dependency !== undefined) checkDependency(store, dependency);
@@ -95,7 +98,7 @@ function isChosen(options: SbatchOptions, name: keyof SbatchOptions, choice: str
 
 function announce(number: number, options: SbatchOptions, io: Io): void {
   const names = Object.keys(options).filter((name) => name in IGNORED_OPTIONS && options.quiet === undefined);
-  const notice = `sbatch: PlumpOS has no partitions, accounts or mail, and ignores --${names.join(', --')}`;
+  const notice = `sbatch: PlumpOS ignores --${names.join(', --')}`;
   const line = options.parsable === undefined ? `Submitted batch job ${number}` : `${number}`;
   // batchtools reads both streams from one pipe and takes the fourth word, so the notice must follow a space.
   const isInline = names.length > 0 && options.parsable === undefined && sharesOnePipe();

@@ -4,7 +4,7 @@ import { EXIT } from '../../base/errors.ts';
 import { agentClient } from '../../client/agent-client.ts';
 import { Store } from '../../client/store/store.ts';
 import { signalNumber } from '../signal-word.ts';
-import { usage } from './getopt.ts';
+import { listOf, usage } from './getopt.ts';
 import { defineSlurmCommand } from './slurm-command.ts';
 import { idsOf, taskFilter, tasksOfId, tasksOfIds } from './task-filter.ts';
 import { cancelTasks, readTasks, type Task } from './tasks.ts';
@@ -28,6 +28,10 @@ export const scancel = defineSlurmCommand({
   async run({ given, words }, io) {
     const filters = { user: given.user, name: given.name ?? given.jobname, states: given.state };
     const ids = idsOf(words);
+    // An empty value usually comes from an unset variable, and must not widen the selection.
+    if (words.some((word) => idsOf([word]).length === 0)) throw usage('Invalid job id: it is empty');
+    const empty = Object.entries(filters).find(([name, list]) => name !== 'user' && listOf(list)?.length === 0);
+    if (empty !== undefined) throw usage(`the list of ${empty[0] === 'name' ? 'names' : 'states'} is empty`);
     if (ids.length === 0 && given.me === undefined && !Object.values(filters).some(Boolean))
       throw usage('No job identification provided');
     const signal = given.signal === undefined ? SIGKILL : signalNumber(given.signal);

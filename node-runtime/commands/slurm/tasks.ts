@@ -32,6 +32,8 @@ export interface Definition {
   readonly command: string;
   readonly cpus: number;
   readonly memoryMB?: number | undefined;
+  /** Options for `plumpos run`. */
+  readonly runOptions: readonly string[];
   readonly minutes?: number | undefined;
   /** The value after `%` in --array. */
   readonly maxRunning?: number | undefined;
@@ -50,8 +52,6 @@ export interface JobLaunch extends Surroundings {
   readonly output: string;
   readonly error: string;
   readonly appends: boolean;
-  /** Options for `plumpos run`. */
-  readonly runOptions: readonly string[];
   /** The signal that the script gets this many seconds before its time limit. */
   readonly warning?: { readonly signal: number; readonly seconds: number } | undefined;
 }

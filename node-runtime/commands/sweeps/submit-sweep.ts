@@ -17,7 +17,7 @@ import { JobLog } from '../batch/job-log.ts';
 import { type BatchRequest, openBatch, readRequest, settingsOf, standardInput } from '../batch/open-batch.ts';
 import { pendingJobs } from '../batch/pending-jobs.ts';
 import { clusterPlace, type Place } from '../batch/place.ts';
-import { ownSurroundings, type Surroundings } from './surroundings.ts';
+import { checkIsText, ownSurroundings, type Surroundings } from './surroundings.ts';
 
 /** The row of a sweep in the table `launches`. */
 export interface SweepLaunch extends Surroundings {
@@ -31,6 +31,7 @@ const LEFTOVER_AGE_MS = 60_000;
 
 export async function submitSweep(options: BatchOptions, words: readonly string[], io: Io): Promise<number> {
   const given = readRequest(options, words, io);
+  checkIsText([process.cwd(), options['on-end'] ?? '']);
   ownDirectory();
   const place = await clusterPlace(settingsOf(given));
   const { first: number } = await agentClient().takeNumbers(1);

@@ -1,5 +1,6 @@
 // What detached work keeps of the process that submitted it, and how it treats the first minutes after a boot.
 import os from 'node:os';
+import { PlumpError } from '../../base/errors.ts';
 
 export type Variables = Readonly<Record<string, string>>;
 
@@ -17,6 +18,12 @@ export function ownSurroundings(): Surroundings {
   const umask = process.umask(0);
   process.umask(umask);
   return { env, umask };
+}
+
+/** Node.js has replaced the bytes that are not UTF-8. @throws PlumpError PLUMP_USAGE if a value had one */
+export function checkIsText(values: readonly string[]): void {
+  const damaged = values.find((value) => value.includes('\ufffd'));
+  if (damaged !== undefined) throw new PlumpError('PLUMP_USAGE', `${JSON.stringify(damaged)} is not valid UTF-8`);
 }
 
 /** Whether work from before the last boot should wait for members instead of failing without them. */

@@ -11,6 +11,7 @@ import { listSweeps, type SweepRow, sweepDirectory, sweepRow, sweepView } from '
 import type { SweepView } from '../../model/submission.ts';
 import { tableText } from '../../terminal/table.ts';
 import { printOutput } from './follow-output.ts';
+import type { SweepLaunch } from './submit-sweep.ts';
 
 const POLL_INTERVAL_MS = 250;
 /** A cancelled job gets 3 s to end. A sweep takes longer only if the agent is stopped or a host is silent. */
@@ -39,6 +40,7 @@ export async function wait(words: readonly string[], json: boolean, io: Io): Pro
   const [number = 0] = numbersOf(words);
   using store = storeWith([number]);
   await untilEnded(store, [number], io);
+  await untilEndCommandsHaveRun(store, [number], io);
   const row = sweepRow(store, number);
   if (row.text !== null) io.err(`plumpos: ${withoutControls(row.text)}`);
   if (json) io.out(`${JSON.stringify(sweepView(row))}\n`);
@@ -57,7 +59,7 @@ export async function cancel(words: readonly string[], io: Io): Promise<number> 
   });
 }
 
-export function remove(words: readonly string[]): number {
+export async function remove(words: readonly string[], io: Io): Promise<number> {
   const numbers = numbersOf(words);
   using store = storeWith(numbers);
   const open = numbers.map((number) => sweepRow(store, number)).find(({ ended }: SweepRow) => ended === null);
@@ -65,6 +67,8 @@ export function remove(words: readonly string[]): number {
     throw new PlumpError('PLUMP_REFUSED', `sweep ${open.number} has not ended`, {
       hint: `plumpos sweeps cancel ${open.number}`,
     });
+  if (!(await untilEndCommandsHaveRun(store, numbers, io, CANCEL_TIMEOUT_MS)))
+    throw new PlumpError('PLUMP_TIMEOUT', 'the command of --on-end has not ended yet');
   for (const number of numbers) {
     // The files go first, because a full disk has no room for the change of the database.
     rmSync(sweepDirectory(store, number), { recursive: true, force: true });
@@ -77,6 +81,15 @@ async function untilEnded(store: Store, numbers: readonly number[], io: Io, time
   const haveEnded = () => numbers.every((number) => sweepRow(store, number).ended !== null);
   const polling = { clock: systemClock(), intervalMs: POLL_INTERVAL_MS, timeoutMs, signal: io.signal };
   return (await pollUntil(haveEnded, polling)) === true;
+}
+
+/** The command of --on-end does not wait for itself. */
+async function untilEndCommandsHaveRun(store: Store, numbers: readonly number[], io: Io, timeoutMs = Infinity) {
+  const hasRun = (number: number) =>
+    io.env['SWEEP_NUMBER'] === `${number}` ||
+    store.launchOf<SweepLaunch>(number)?.request.options['on-end'] === undefined;
+  const polling = { clock: systemClock(), intervalMs: POLL_INTERVAL_MS, timeoutMs, signal: io.signal };
+  return (await pollUntil(() => numbers.every(hasRun), polling)) === true;
 }
 
 function numbersOf(words: readonly string[]): number[] {

@@ -1,7 +1,7 @@
 // The process that runs one detached sweep. The supervisor starts it again until the sweep's end is on record.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { closeSync, existsSync, openSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ERROR_CODES, EXIT, messageOf, PlumpError } from '../../base/errors.ts';
@@ -9,7 +9,7 @@ import { parseOptions } from '../../cli/options.ts';
 import { processIo } from '../../cli/process-io.ts';
 import type { Io } from '../../cli/verb.ts';
 import { Store } from '../../client/store/store.ts';
-import { type SweepRow, sweepRow } from '../../client/store/sweep-rows.ts';
+import { type SweepRow, sweepDirectory, sweepRow } from '../../client/store/sweep-rows.ts';
 import { BATCH_OPTIONS } from '../batch/batch-options.ts';
 import { executeBatch } from '../batch/execute-batch.ts';
 import { JobLog } from '../batch/job-log.ts';
@@ -17,6 +17,7 @@ import { HomeGoneError } from '../batch/job-runner.ts';
 import { type BatchRequest, openBatch, settingsOf } from '../batch/open-batch.ts';
 import { clusterPlace, type Place } from '../batch/place.ts';
 import { Progress } from '../batch/progress.ts';
+import { Spool } from '../batch/spool.ts';
 import type { SweepLaunch } from './submit-sweep.ts';
 import { awaitsMembers } from './surroundings.ts';
 import { commitsOf, flushOutput, restoreLog, restoreOutput } from './sweep-commits.ts';
@@ -34,13 +35,17 @@ export async function runSweepProcess(number: number): Promise<number> {
   for (const name of Object.keys(process.env)) delete process.env[name];
   Object.assign(process.env, launch.env);
   process.umask(launch.umask);
+  // The submitter's TMPDIR may disappear with her session.
+  Spool.directory = sweepDirectory(store, number);
   if (sweepRow(store, number).ended === null) {
     const end = await new SweepRun(store, sweepRow(store, number), launch).run();
     if (end === undefined) return EXIT.tryAgain;
     flushOutput();
     endSweep(store, number, end);
   }
-  await runEndCommand(launch.request.options['on-end'], sweepRow(store, number));
+  const command = launch.request.options['on-end'];
+  if (command !== undefined)
+    await runEndCommand(command, sweepRow(store, number), path.join(sweepDirectory(store, number), 'on-end'));
   removeLists(store, number);
   return EXIT.done;
 }
@@ -145,14 +150,18 @@ function withDefaults(request: BatchRequest): BatchRequest {
   return { ...request, options: { ...values, ...request.options } };
 }
 
-/** It is an ordinary process, because a job could not use the set-ID programs that deliver mail. */
-async function runEndCommand(command: string | undefined, { number, state, status, directory }: SweepRow) {
-  if (command === undefined) return;
+/**
+ * It is an ordinary process, because a job could not use the set-ID programs that deliver mail.
+ * @param log gets its output, which may repeat that of the sweep
+ */
+async function runEndCommand(command: string, { number, state, status, directory }: SweepRow, log: string) {
   const { PLUMPOS_CALLER_LIMITS: _limits, ...rest } = process.env;
   const env = { ...rest, SWEEP_NUMBER: `${number}`, SWEEP_STATE: state, SWEEP_STATUS: `${status}` };
-  const child = spawn('/bin/sh', ['-c', command], { cwd: directory, env, stdio: ['ignore', 2, 2] });
+  const output = openSync(log, 'w');
+  const child = spawn('/bin/sh', ['-c', command], { cwd: directory, env, stdio: ['ignore', output, output] });
+  closeSync(output);
   const problem = await once(child, 'exit').then(
-    ([code, signal]: unknown[]) => (code === 0 ? undefined : `ended with ${String(code ?? signal)}`),
+    ([code, signal]: unknown[]) => (code === 0 ? undefined : `ended with ${String(code ?? signal)}; see ${log}`),
     (error: unknown) => `cannot be started in ${directory}: ${messageOf(error)}`,
   );
   if (problem !== undefined) process.stderr.write(`plumpos batch: the command of --on-end ${problem}\n`);

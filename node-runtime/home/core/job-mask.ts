@@ -38,10 +38,10 @@ interface Names {
 }
 
 /** @throws PlumpError PLUMP_USAGE if the mask allows no living member */
-export function checkMask(mask: JobMask, members: readonly Numbered[]): void {
+export function checkMask(mask: JobMask, members: readonly Numbered[], origin?: string): void {
   const living = members.filter(isLiving);
   if (!mask.filter || living.some(({ number }) => maskAllows(mask, number))) return;
-  throw noMemberAllowed(maskText(mask, members));
+  throw noMemberAllowed(origin ?? maskText(mask, members));
 }
 
 function noMemberAllowed(options: string): PlumpError {

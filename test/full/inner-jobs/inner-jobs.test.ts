@@ -84,6 +84,13 @@ plumpos ps --json | grep -c "\\"pid\\":$pid,"; plumpos wait $pid; echo status $?
   },
 );
 
+test.serial('commands that name /dev/shm write to that of the outer job', async (t) => {
+  const script = `plumpos batch "echo {} >/dev/shm/part{}" ::: 1 2 3; cat /dev/shm/part*`;
+  t.is(await sh(`plumpos run --on head sh -c '${script}'`), '1\n2\n3');
+  const { stderr } = await sh.try(`plumpos run --on head sh -c 'plumpos run --on n1 true'`);
+  t.regex(stderr, /of the job around it leaves no member/);
+});
+
 test.serial('the outer job stays at home, its inner jobs migrate, and they end with it', async (t) => {
   const pid = await atHome('', 'plumpos run --only n1,n2 sleep 600 & plumpos run --on n1 sleep 600; wait');
   const all = await lab.until(jobs, (now) => now.filter(({ state }) => state === 'running').length === 3);

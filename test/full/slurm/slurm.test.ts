@@ -83,6 +83,16 @@ test.serial('a job migrates, outlives a restart of the agent, takes a signal, an
   await sh.until(`plumpos ps --json | grep -c '"pid":${pid},'`, '0');
 });
 
+test.serial('a job gets the files that have their names when it starts', async (t) => {
+  const first = await sh(`touch hold; sbatch --parsable -w n1 --exclusive --wrap '${HELD}'`);
+  await sh.until(`squeue -h -j ${first} -o %t`, 'R');
+  const id = await sh(`echo old | tee input >result; sbatch --parsable -w n1 -i input -o result --wrap cat`);
+  await sh.until(`plumpos ps --json | grep -c '"queued"'`, '1');
+  await sh('mv result backup; echo new >next; mv next input; rm hold');
+  await sh.until(resultOf(id), 'COMPLETED|0:0');
+  t.is(await sh('cat result backup'), 'new\nold');
+});
+
 test.serial("Nextflow's calls submit, poll and cancel its jobs", async (t) => {
   const run = (name: string, command: string) => `#!/bin/bash
 #SBATCH -J nf-ALIGN_(${name})
@@ -114,7 +124,7 @@ ${command}`;
 test.serial('site options get one notice, and what cannot run is refused without a job', async (t) => {
   const ignored = await sh.try('sbatch -p long -A physics --mail-type=END --wrap true');
   t.regex(ignored.stdout, /^Submitted batch job \d+\n$/);
-  t.regex(ignored.stderr, /^sbatch: .* ignores --partition, --account, --mail-type\n$/);
+  t.regex(ignored.stderr, /^sbatch: PlumpOS ignores --partition, --account, --mail-type\n$/);
   t.regex(await sh(`sbatch -p long --wrap true 2>&1 | cut -d ' ' -f 4`), /^\d+$/);
   const before = await sh('sacct -nX --array | wc -l');
   for (const [args, message] of [
@@ -122,6 +132,8 @@ test.serial('site options get one notice, and what cannot run is refused without
     ['--gres gpu:1 --wrap true', /no GPUs/],
     ['-c 64 --wrap true', /Requested node configuration is not available/],
     ['-d afterok:999999 --wrap true', /you have no job 999999/],
+    [`--wrap "touch $(printf 'caf\\351')"`, /is not valid UTF-8/],
+    [`<<'END'\n#!/bin/sh\nsrun ./simulate\nEND`, /line 2 of the script calls srun/],
     ['missing.sh', /Unable to open file missing.sh/],
   ] as const) {
     const ended = await sh.try(`sbatch ${args}`);
@@ -139,6 +151,9 @@ test.serial('an array of 10,000 is one line of squeue, and scancel ends a part o
     await sh(`scancel '${id}_[2-5]' ${id}_9; squeue -h -n many -t pd -o %i; squeue -hr -n many | wc -l`),
     `${id}_[6-8,10-10000]\n9995`,
   );
+  for (const args of ["--me ''", "-u alice -n ''"]) t.like(await sh.try(`scancel ${args}`), { status: 1 }, args);
+  t.is(await sh(`sbatch -QW -x n1 -o later --wrap 'echo not held up'; cat later`), 'not held up');
+  t.is(await sh('squeue -hr -n many | wc -l'), '9995');
   await sh(`scancel ${id}`);
   await sh.until('squeue -h -n many', '');
   t.is(await sh(`sacct -nP -j ${id} -o jobid,state | grep -c CANCELLED`), '10001');

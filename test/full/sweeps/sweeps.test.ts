@@ -93,6 +93,18 @@ test.serial(
   },
 );
 
+test.serial('--on-end reads the whole output before wait returns, and a vanished TMPDIR does no harm', async (t) => {
+  const sh = userShell(lab, 'end');
+  const onEnd = 'sleep 2; plumpos sweeps output $SWEEP_NUMBER >mail';
+  const job = `${HELD}; echo out{}; echo err{} >&2`;
+  const submit = `TMPDIR=$PWD/tmp plumpos batch -j1 --detach --on-end '${onEnd}' '${job}' ::: 1 2`;
+  const number = await sh(`mkdir tmp; touch hold; ${submit}; rm -r tmp hold`);
+  t.is(
+    await sh(`plumpos sweeps wait ${number} && cat mail && plumpos sweeps output ${number} 2>&1 >/dev/null`),
+    'out1\nout2\nerr1\nerr2',
+  );
+});
+
 test.serial('bad input gets one error at the submission, and leaves no sweep and no changed log', async (t) => {
   const sh = userShell(lab, 'bad');
   const held = await sh(`touch hold; plumpos batch --detach --joblog busy '${HELD}; : {}' ::: 1`);

@@ -15,6 +15,8 @@ import { recordResult, recordStart, recoverTasks } from './task-records.ts';
 import { type Result, TaskRun } from './task-run.ts';
 
 const RETRY_DELAY_MS = 5000;
+/** Jobs with other needs than those ahead of them may add this many waiting deputies. */
+const MAX_FURTHER_WAITING = 64;
 
 export class SlurmTasks {
   readonly #store: Store;
@@ -51,18 +53,26 @@ export class SlurmTasks {
     this.#version = hasCancelled ? undefined : version;
   }
 
-  /** Keeps one deputy waiting for each CPU, in the order of submission. Returns whether it has cancelled a job. */
+  /**
+   * Keeps one deputy waiting for each CPU, in the order of submission. Each set of needs counts separately, so that an
+   * array for one member does not hold up jobs that fit elsewhere. Returns whether it has cancelled a job.
+   */
   #submitReady(): boolean {
     const store = this.#store;
-    let room = fittingJobs(this.#place) + 1 - [...this.#runs.values()].filter(({ hasStarted }) => !hasStarted).length;
-    for (const job of room > 0 ? this.#openJobs() : []) {
+    const window = fittingJobs(this.#place) + 1;
+    const needsOf = ({ definition }: Job) => definition.runOptions.join(' ');
+    const waiting = [...this.#runs.values()].flatMap(({ hasStarted, task }) => (hasStarted ? [] : needsOf(task)));
+    for (const job of this.#openJobs()) {
+      const needs = needsOf(job);
+      const alike = waiting.filter((other) => other === needs).length;
+      const room = Math.min(window - alike, window + MAX_FURTHER_WAITING - waiting.length);
+      if (room <= 0) continue;
       const outcome = outcomeOf(store, job.definition.dependency);
       if (outcome === 'never' && job.definition.cancelsIfBlocked) {
         store.transaction(() => cancelTasks(store, readTasks(store, 'number = ?', job.number)));
         return true;
       }
-      if (outcome === 'met') room -= this.#submitTasksOf(job, room);
-      if (room <= 0) break;
+      if (outcome === 'met') waiting.push(...Array.from({ length: this.#submitTasksOf(job, room) }, () => needs));
     }
     return false;
   }

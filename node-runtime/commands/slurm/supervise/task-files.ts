@@ -37,6 +37,8 @@ export class TaskFiles implements Disposable {
   readonly script: string;
   readonly stdio: readonly [stdin: number, stdout: number, stderr: number];
   readonly #owned: DisposableStack;
+  /** The path of each open file by its descriptor. */
+  readonly #paths = new Map<number, string>();
 
   constructor(task: Task, launch: JobLaunch) {
     using cleanUp = new DisposableStack();
@@ -46,7 +48,9 @@ export class TaskFiles implements Disposable {
     const open = (pattern: string, flags: number) => {
       const file = path.resolve(directory, fileName(pattern, task));
       if (flags === OUTPUT_FLAGS) mkdirSync(path.dirname(file), { recursive: true });
-      return cleanUp.adopt(openSync(file, flags), closeSync);
+      const fd = cleanUp.adopt(openSync(file, flags), closeSync);
+      this.#paths.set(fd, file);
+      return fd;
     };
     const [output, error] = [open(launch.output, OUTPUT_FLAGS), open(launch.error, OUTPUT_FLAGS)];
     this.stdio = [open(launch.input, O_RDONLY | O_NONBLOCK), output, error];
@@ -54,6 +58,18 @@ export class TaskFiles implements Disposable {
     cleanUp.defer(() => rmSync(this.script, { force: true }));
     writeFileSync(this.script, launch.script, { encoding: 'latin1', mode: 0o700 });
     this.#owned = cleanUp.move();
+  }
+
+  /** Whether the paths still lead to the open files. One may be renamed or deleted while the job waits. */
+  areCurrent(): boolean {
+    try {
+      return [...this.#paths].every(([fd, file]) => {
+        const [open, named] = [fstatSync(fd, { bigint: true }), statSync(file, { bigint: true })];
+        return open.dev === named.dev && open.ino === named.ino;
+      });
+    } catch {
+      return false;
+    }
   }
 
   truncateOutput(): void {

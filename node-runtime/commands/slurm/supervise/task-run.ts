@@ -79,13 +79,13 @@ export class TaskRun {
   }
 
   async #run(place: Place, recordStart: (pid: number) => boolean): Promise<Result> {
-    const [task, { args, runOptions, appends, umask }] = [this.task, this.#launch];
-    const { directory } = task.definition;
+    const [task, { args, appends, umask }] = [this.task, this.#launch];
+    const { directory, runOptions } = task.definition;
     // Nothing else runs between this call and the start of the deputy, which inherits the mask.
     process.umask(umask);
     using files = (this.#files = new TaskFiles(task, this.#launch));
     const confirm = () => {
-      if (this.#endedAs !== undefined || !recordStart(deputy.pid)) return false;
+      if (this.#endedAs !== undefined || !files.areCurrent() || !recordStart(deputy.pid)) return false;
       this.#startedAt = performance.now();
       if (!appends) files.truncateOutput();
       return true;
