@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "hold-thread.h"
 #include "pid-inside.h"
 
 enum { PEEK_SHARED = 1 };
@@ -27,8 +28,8 @@ static void hold_threads(const char *pid)
 	DIR *threads = opendir(path);
 	while (threads != NULL && (entry = readdir(threads)) != NULL) {
 		pid_t tid = atoi(entry->d_name);
-		if (tid > 0 && ptrace(PTRACE_SEIZE, tid, 0, 0) == 0 && ptrace(PTRACE_INTERRUPT, tid, 0, 0) == 0)
-			waitpid(tid, NULL, __WALL);
+		if (tid > 0)
+			hold_thread(tid);
 	}
 	if (threads != NULL)
 		closedir(threads);

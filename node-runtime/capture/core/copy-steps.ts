@@ -1,10 +1,11 @@
 // Plans the steps that turn a job's placeholder into a copy of a frozen process tree. The copy itself opens every
 // file, with the user's rights and inside the job, so that no path is ever followed as root.
 import { jobLimits } from '../../job/core/job-limits.ts';
+import type { Mapping } from '../../model/mapping.ts';
 import { DescriptorSteps } from './descriptor-steps.ts';
 import type { DescriptorPlan } from './descriptors.ts';
 import { KERNEL_MAPPING } from './eligibility.ts';
-import { type Mapping, OPEN, type ProcessFacts, type ProcessTree, writesThrough } from './process.ts';
+import { OPEN, type ProcessFacts, type ProcessTree, writesThrough } from './process.ts';
 import { callsOf, littleEndian, type Step, step } from './step.ts';
 
 const MAP = { shared: 1, private: 2, fixed: 0x10, anonymous: 0x20, growsDown: 0x100, noReserve: 0x4000 } as const;

@@ -1,7 +1,8 @@
 // Decides whether the state of a process tree can be copied into a job, and words the reasons if not.
 import { closingWalkReason } from '../../job/core/directory-walk.ts';
+import type { Mapping } from '../../model/mapping.ts';
 import type { DescriptorPlan } from './descriptors.ts';
-import { type Mapping, type ProcessFacts, type ProcessTree } from './process.ts';
+import type { ProcessFacts, ProcessTree } from './process.ts';
 import { pathReason, type Surroundings } from './surroundings.ts';
 
 /** The mappings that the kernel provides to every process. */

@@ -1,30 +1,13 @@
 // What /proc shows about an ordinary process. Paths and arguments are byte strings (latin1).
 import type { ProcessStat } from '../../base/process-stat.ts';
 import type { JobSpec, JobUser } from '../../model/job-spec.ts';
+import type { Mapping } from '../../model/mapping.ts';
 
 /** One process of this boot. A pid alone may be reused. */
 export interface ProcessId {
   readonly pid: number;
   /** The start time from /proc/PID/stat. */
   readonly start: string;
-}
-
-/** One entry of /proc/PID/smaps. */
-export interface Mapping {
-  readonly start: bigint;
-  readonly end: bigint;
-  /** As in `r-xp`. */
-  readonly permissions: string;
-  readonly offset: bigint;
-  /** `MAJOR:MINOR INODE`, or undefined if no file is mapped. */
-  readonly file: string | undefined;
-  /** A path, a name such as `[heap]`, or empty. */
-  readonly name: string;
-  /** The two-letter VmFlags of proc(5). */
-  readonly flags: readonly string[];
-  /** The size of the pages that only this process has, in memory or in swap. */
-  readonly privateBytes: number;
-  readonly hasProtectionKey: boolean;
 }
 
 /** `unexported` is anything on a file system that jobs do not see. It is not examined, because that could hang. */

@@ -1,11 +1,11 @@
 // Finds the processes outside a tree that share its pipes, its open files or its mapped files.
 import { setImmediate as yieldToOthers } from 'node:timers/promises';
+import { readMappings } from '../../linux/mappings.ts';
 import { readDescriptors } from '../../linux/task-facts.ts';
 import { hasBothEnds } from '../core/descriptors.ts';
 import { type Descriptor, OPEN, type ProcessTree, writesThrough } from '../core/process.ts';
 import { type Outsider, RELATIONS } from '../core/surroundings.ts';
 import { isSameDescription } from './read-descriptors.ts';
-import { readMappings } from './read-process.ts';
 import { numbersIn } from './read-stat.ts';
 import { readAncestors } from './read-ancestors.ts';
 

@@ -1,12 +1,13 @@
 // Reads from /proc what kind of program a process runs.
 import path from 'node:path';
 import type { ProcessStat } from '../../base/process-stat.ts';
+import { readMappings } from '../../linux/mappings.ts';
 import { readText } from '../../linux/read-text.ts';
 import type { ProgramTraits } from '../core/auto-rules.ts';
 import { maskOf } from '../core/confinement.ts';
 import { DELETED } from '../core/process.ts';
 import { readImports } from './read-imports.ts';
-import { readLink, readMappings } from './read-process.ts';
+import { readLink } from './read-process.ts';
 import { readOwner, readStrings } from './read-stat.ts';
 
 export async function readProgramTraits(process: ProcessStat, uid: number): Promise<ProgramTraits> {

@@ -1,16 +1,15 @@
 // Reads the confinement, memory map and other state of a process from /proc.
 import { readlinkSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import type { ProcessStat } from '../../base/process-stat.ts';
 import { parseLimits } from '../../job/linux/process-limits.ts';
+import { readMappings } from '../../linux/mappings.ts';
 import { readStat } from '../../linux/process-state.ts';
 import { readText } from '../../linux/read-text.ts';
 import { type Confinement, fieldOf, maskOf } from '../core/confinement.ts';
-import type { Mapping, ProcessFacts } from '../core/process.ts';
+import type { ProcessFacts } from '../core/process.ts';
 import { numbersIn, ownerOfFile, readStrings } from './read-stat.ts';
 
 const NAMESPACES = ['user', 'mnt', 'pid', 'pid_for_children', 'net', 'ipc', 'uts', 'cgroup', 'time'];
-const MAPPING_HEAD = /^(\w+)-(\w+) (\S{4}) (\w+) (\S+ (\d+)) *(.*)/;
 
 /** Returns the target of a link in /proc, or '' if it is gone. */
 export function readLink(file: string): string {
@@ -65,26 +64,4 @@ export async function readProcess(stat: ProcessStat): Promise<Omit<ProcessFacts,
     oomScoreAdj: Number(readText(`/proc/${pid}/oom_score_adj`)),
     mappings: await readMappings(pid, 'smaps'),
   };
-}
-
-/** `maps` is much cheaper, but has neither flags nor sizes. Either can block, so the read is asynchronous. */
-export async function readMappings(pid: number, file: 'maps' | 'smaps'): Promise<Mapping[]> {
-  const text = await readFile(`/proc/${pid}/${file}`, 'latin1').catch(() => '');
-  return text.split(/^(?=[0-9a-f]+-)/m).flatMap((entry) => {
-    const [, start, end, permissions = '', offset, identity, inode, name = ''] = MAPPING_HEAD.exec(entry) ?? [];
-    if (start === undefined) return [];
-    const kilobytes = (pattern: RegExp) => Number(pattern.exec(entry)?.[1] ?? 0);
-    return {
-      start: BigInt(`0x${start}`),
-      end: BigInt(`0x${end}`),
-      permissions,
-      offset: BigInt(`0x${offset}`),
-      // A System V segment shows its id in place of the inode, and the first one has the id 0.
-      file: inode === '0' && !name.startsWith('/') ? undefined : identity,
-      name: name.replaceAll(String.raw`\012`, '\n'),
-      flags: /^VmFlags: (.*)/m.exec(entry)?.[1]?.trim().split(' ') ?? [],
-      privateBytes: 1024 * (kilobytes(/^Anonymous: +(\d+)/m) + kilobytes(/^Swap: +(\d+)/m)),
-      hasProtectionKey: /^ProtectionKey: +[1-9]/m.test(entry),
-    };
-  });
 }

@@ -2,10 +2,12 @@
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { isHomeFile } from '../../job/core/home-mounts.ts';
+import { parseMappings } from '../../linux/mappings.ts';
 import { readBytes, readText } from '../../linux/read-text.ts';
 import { readDescriptors } from '../../linux/task-facts.ts';
 import type { HeldFile } from '../../model/guest.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
+import { inodeOf, linkOf } from '../../model/mapping.ts';
 import type { TaskStatus } from '../../model/task.ts';
 
 type Task = Pick<TaskStatus, 'hostPid' | 'name'>;
@@ -13,10 +15,8 @@ type Spec = Pick<JobSpec, 'mounts' | 'files'>;
 /** `link` leads to the file itself, whatever has its name now. */
 type LinkedFile = HeldFile & { readonly link: string; readonly isReadOnly: boolean };
 
-/** CRIU saves the contents of deleted files, and /proc shows a newline in a mapping's name ambiguously. */
-const UNNAMED = / \(deleted\)$|\\012/;
-/** The names in map_files have no leading zeros. */
-const MAPPING = /^0*(\w+)-0*(\w+) .(.).(.) \S+ \S+ (\d+) +(\/.*)$/gm;
+/** CRIU saves the contents of deleted files. */
+const UNNAMED = / \(deleted\)$/;
 /** These are read piece by piece while they run. */
 const SCRIPT_NAME = /\.(?:sh|bash|zsh|ksh|csh|[Rr]|pl|py|rb|lua|tcl|m|gp|awk|sql|jar)$/;
 const SHELL = /^(?:ba|da|z|k|mk|a|c|tc)?sh$/;
@@ -58,14 +58,17 @@ function linkedFiles(tasks: readonly Task[], spec: Spec): LinkedFile[] {
 }
 
 function mappedFiles({ hostPid }: Task): LinkedFile[] {
-  const mappings = [...readBytes(`/proc/${hostPid}/maps`).matchAll(MAPPING)];
-  return mappings.map(([, start, end, writing, sharing, inode = '', name = '']) => ({
-    path: name,
-    inode,
-    isCode: sharing === 'p',
-    isReadOnly: sharing === 'p' || writing === '-',
-    link: `/proc/${hostPid}/map_files/${start}-${end}`,
-  }));
+  const mappings = parseMappings(readBytes(`/proc/${hostPid}/maps`));
+  // /proc shows a newline in a mapping's name ambiguously.
+  return mappings
+    .filter(({ name }) => name.startsWith('/') && !name.includes('\n'))
+    .map((mapping) => ({
+      path: mapping.name,
+      inode: inodeOf(mapping),
+      isCode: mapping.permissions.endsWith('p'),
+      isReadOnly: !/^.w.s$/.test(mapping.permissions),
+      link: `/proc/${hostPid}/${linkOf(mapping)}`,
+    }));
 }
 
 function openFiles(task: Task, isNamed: (name: string) => boolean): LinkedFile[] {

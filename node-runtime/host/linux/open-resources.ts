@@ -3,6 +3,7 @@ import { statfsSync } from 'node:fs';
 import { readFile, stat, statfs } from 'node:fs/promises';
 import { dlopen } from 'node:ffi';
 import { setTimeout as wait } from 'node:timers/promises';
+import { parseMappings } from '../../linux/mappings.ts';
 import { readText } from '../../linux/read-text.ts';
 import { readDescriptor, readDescriptors, readOwnPaths } from '../../linux/task-facts.ts';
 
@@ -51,11 +52,9 @@ export async function readOpenResources(pid: number): Promise<OpenResource[]> {
 /** Parses /proc/PID/maps. It returns each file once, with the access that is needed to map it again. */
 export function parseMaps(text: string): OpenResource[] {
   const modes = new Map<string, string>();
-  for (const line of text.split('\n')) {
-    const [, flags = '', path = ''] = /^\S+ (\S{4}) \S+ \S+ \d+ +(.*)$/.exec(line) ?? [];
-    if (path === '' || path.startsWith('[')) continue;
-    const target = path.replaceAll(String.raw`\012`, '\n');
-    const written = flags[1] === 'w' && flags[3] === 's';
+  for (const { name: target, permissions } of parseMappings(text)) {
+    if (target === '' || target.startsWith('[')) continue;
+    const written = /^.w.s$/.test(permissions);
     modes.set(target, written ? 'rw' : (modes.get(target) ?? 'r'));
   }
   return [...modes].map(([target, mode]) => ({ target, modes: mode }));

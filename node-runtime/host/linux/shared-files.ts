@@ -1,7 +1,8 @@
 // Makes the unlinked files in a job's /dev/shm, such as named semaphores, reachable for CRIU.
 import { dlopen } from 'node:ffi';
-import { readFile } from 'node:fs/promises';
+import { readMappings } from '../../linux/mappings.ts';
 import { readDescriptors } from '../../linux/task-facts.ts';
+import { linkOf } from '../../model/mapping.ts';
 
 const { functions: libc } = dlopen(null, {
   linkat: { arguments: ['i32', 'string', 'i32', 'string', 'i32'], return: 'i32' },
@@ -20,7 +21,7 @@ const UNLINKED_SHM_FILE = /^\/dev\/shm\/.* \(deleted\)$/;
 export async function nameSharedFiles(pids: readonly number[]): Promise<void> {
   for (const pid of pids) {
     const links = [
-      ...(await mappedFiles(pid)),
+      ...(await readMappings(pid, 'maps')).map((mapping) => [linkOf(mapping), mapping.name] as const),
       ...readDescriptors(pid).map(({ fd, target }) => [`fd/${fd}`, target] as const),
     ];
     // Failures are ignored: either the file has no link left, which CRIU supports, or an earlier dump made this link.
@@ -28,12 +29,4 @@ export async function nameSharedFiles(pids: readonly number[]): Promise<void> {
       if (UNLINKED_SHM_FILE.test(target))
         libc.linkat(AT_FDCWD, `/proc/${pid}/${link}`, AT_FDCWD, `/proc/${pid}/root${target}`, AT_SYMLINK_FOLLOW);
   }
-}
-
-async function mappedFiles(pid: number): Promise<(readonly [link: string, target: string])[]> {
-  const text = await readFile(`/proc/${pid}/maps`, 'latin1').catch(() => '');
-  return text.split('\n').flatMap((line) => {
-    const [, range, target] = /^(\S+) (?:\S+ ){3}\d+ +(\/.*)$/.exec(line) ?? [];
-    return range === undefined || target === undefined ? [] : [[`map_files/${range}`, target] as const];
-  });
 }

@@ -17,15 +17,11 @@
 #include "native/tracing/interrupted-call.h"
 #include "native/tracing/thread-group.h"
 #include "process.h"
-#include "state.h"
 
 enum { MAX_THREADS = 4096 };
 enum { OPTIONS = PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACEEXEC };
 /* The kernel kills the copies if this program dies, because the originals then resume. */
 enum { COPY_OPTIONS = OPTIONS | PTRACE_O_EXITKILL | PTRACE_O_TRACEFORK | PTRACE_O_TRACECLONE };
-
-struct process processes[MAX_CAPTURED_PROCESSES];
-size_t process_count;
 
 /* The status file belongs to root if the process is not dumpable, as after a set-user-ID exec. */
 static void check_identity(pid_t pid, uint64_t start, uid_t uid)

@@ -11,7 +11,6 @@
 #include <sys/wait.h>
 
 #include "process.h"
-#include "state.h"
 
 enum { MAX_KEPT = 128, MAX_MOVED_SIGNALS = 65536 };
 

@@ -38,20 +38,7 @@ struct word {
 	size_t length;
 };
 
-static unsigned long line_number;
 static char *prepared[MAX_WORDS + 1];
-
-void fail(const char *operation, int error)
-{
-	dprintf(STDOUT_FILENO, "failed %lu %s: %s\n", line_number, operation, strerror(error));
-	_exit(1);
-}
-
-void refuse(const char *reason)
-{
-	dprintf(STDOUT_FILENO, "refused %s\n", reason);
-	_exit(1);
-}
 
 /* Decodes in place. */
 static struct word parse_word(char *text)
@@ -63,14 +50,6 @@ static struct word parse_word(char *text)
 		text[i] = (char)strtoul((char[]){ text[1 + 2 * i], text[2 + 2 * i], 0 }, NULL, 16);
 	text[length] = 0;
 	return (struct word){ .bytes = text, .length = length };
-}
-
-static struct process *process_named(const struct word *word)
-{
-	for (size_t i = 0; i < process_count; i++)
-		if ((uint64_t)processes[i].pid == word->number)
-			return &processes[i];
-	fail("a process is not frozen", ESRCH);
 }
 
 static char *string_of(const struct word *word)
@@ -126,7 +105,7 @@ static void run_on_process(const char *command, struct process *process, const s
 	if (strcmp(command, "call") == 0)
 		call(process, words);
 	else if (strcmp(command, "fork") == 0)
-		state_fork(process, process_named(&words[0]));
+		state_fork(process, process_with(words[0].number));
 	else if (strcmp(command, "exec") == 0)
 		memory_reset(process, string_of(&words[0]), words[1].number);
 	else if (strcmp(command, "pages") == 0)
@@ -161,7 +140,7 @@ static void run(char *line)
 	else if (strcmp(command, "commit") == 0)
 		commit();
 	else
-		run_on_process(command, process_named(&words[0]), words + 1);
+		run_on_process(command, process_with(words[0].number), words + 1);
 }
 
 /* A dead agent writes nothing more, so the journal's answer is final. */

@@ -17,6 +17,9 @@ struct process {
 extern struct process processes[];
 extern size_t process_count;
 
+/* Fails if no such process is frozen. */
+struct process *process_with(uint64_t pid);
+
 /* freeze.c: stops a process and its descendants. They must belong to `uid`, and the first must have this start time. */
 void freeze_tree(pid_t pid, uint64_t start, uid_t uid);
 

@@ -6,7 +6,6 @@
 #include <sys/syscall.h>
 
 #include "process.h"
-#include "state.h"
 
 /* From <asm/prctl.h>: a process must ask for permission before it uses the AMX registers. */
 enum { GET_XSTATE_PERMISSION = 0x1022, REQUEST_XSTATE_PERMISSION = 0x1023, XSTATE_TILE_DATA = 18 };

@@ -1,7 +1,5 @@
 /* Gives the copies what the kernel holds for their originals: pids, threads, registers and signal actions. */
 #define _GNU_SOURCE
-#include "state.h"
-
 #include <elf.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -24,41 +22,9 @@
 #include "native/tracing/tracee.h"
 #include "process.h"
 
-#define GET_RSEQ_CONFIGURATION 0x420f
-
 enum { SIGACTION_BYTES = 32, NAME_BYTES = 16, MAX_XSTATE_BYTES = 32 * 1024 };
 enum { THREAD_FLAGS = CLONE_VM | CLONE_FS | CLONE_FILES | CLONE_SIGHAND | CLONE_THREAD | CLONE_SYSVSEM };
 enum { IOPRIO_OF_THREAD = 1 };
-
-struct rseq_registration rseq_of(const struct task *task)
-{
-	struct rseq_registration rseq = { 0 };
-	if (ptrace(GET_RSEQ_CONFIGURATION, task->tid, sizeof rseq, &rseq) < 0)
-		fail("reading its rseq registration", errno);
-	return rseq;
-}
-
-uint64_t read_stat(pid_t pid, enum stat_field field)
-{
-	char *text = proc_read(pid, "stat");
-	uint64_t value = stat_number(text, field);
-	free(text);
-	return value;
-}
-
-void scratch_copy(const struct task *from, const struct task *to, size_t length)
-{
-	unsigned char bytes[PAGE];
-	space_read(from->space, from->space->scratch, bytes, length);
-	space_write(to->space, to->space->scratch, bytes, length);
-}
-
-uint64_t scratch_value(const struct task *task)
-{
-	uint64_t value;
-	space_read(task->space, task->space->scratch, &value, sizeof value);
-	return value;
-}
 
 /* Creates a task with this id inside the job, and returns its id on the host. The rest of the job is frozen. */
 static pid_t clone_with_id(struct task *creator, uint64_t flags, pid_t id)

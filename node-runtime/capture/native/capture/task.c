@@ -15,21 +15,17 @@
 #include <unistd.h>
 
 #include "native/io.h"
+#include "native/tracing/mappings.h"
 #include "trampoline.h"
 
-enum { WAIT_TIMEOUT_S = 30, MAX_PROC_BYTES = 64 << 20, SYSCALL_STOP = SIGTRAP | 0x80, MAX_ERRNO = 4095 };
+#define GET_RSEQ_CONFIGURATION 0x420f
+
+enum { WAIT_TIMEOUT_S = 30, MAX_PROC_BYTES = 64 << 20, SYSCALL_STOP = SIGTRAP | 0x80 };
 
 static const uint64_t ALL_SIGNALS = ~0ULL;
 
 /* A new task can stop before its creator reports it. */
 static pid_t stopped_early, created;
-
-long must(long result, const char *operation)
-{
-	if (result < 0 && result >= -MAX_ERRNO)
-		fail(operation, (int)-result);
-	return result;
-}
 
 int proc_open(pid_t pid, const char *name, int flags)
 {
@@ -104,17 +100,13 @@ void space_write(const struct space *space, uint64_t at, const void *bytes, size
 
 static void find_specials(struct space *space, pid_t pid)
 {
-	char *maps = proc_read(pid, "maps"), *rest = NULL;
+	char *maps = proc_read(pid, "maps"), *rest = maps;
+	struct mapping mapping;
 	int has_code = 0;
-	for (char *line = maps == NULL ? NULL : strtok_r(maps, "\n", &rest); line != NULL && !has_code;
-	     line = strtok_r(NULL, "\n", &rest)) {
-		struct range range;
-		char name[8];
-		if (sscanf(line, "%lx-%lx %*s %*s %*s %*s %7s", &range.start, &range.end, name) != 3)
-			continue;
-		has_code = strcmp(name, "[vdso]") == 0;
-		if ((has_code || strncmp(name, "[vvar", 5) == 0) && space->special_count < MAX_SPECIALS)
-			space->specials[space->special_count++] = range;
+	while (!has_code && rest != NULL && mapping_next(&rest, &mapping) > 0) {
+		has_code = strcmp(mapping.path, "[vdso]") == 0;
+		if ((has_code || strncmp(mapping.path, "[vvar", 5) == 0) && space->special_count < MAX_SPECIALS)
+			space->specials[space->special_count++] = (struct range){ mapping.start, mapping.end };
 	}
 	free(maps);
 	if (!has_code)
@@ -219,6 +211,36 @@ void scratch_unmap(struct task *task)
 {
 	must(task_call(task, SYS_munmap, task->space->scratch, SCRATCH_BYTES), "munmap");
 	task->space->scratch = 0;
+}
+
+struct rseq_registration rseq_of(const struct task *task)
+{
+	struct rseq_registration rseq = { 0 };
+	if (ptrace(GET_RSEQ_CONFIGURATION, task->tid, sizeof rseq, &rseq) < 0)
+		fail("reading its rseq registration", errno);
+	return rseq;
+}
+
+uint64_t read_stat(pid_t pid, enum stat_field field)
+{
+	char *text = proc_read(pid, "stat");
+	uint64_t value = stat_number(text, field);
+	free(text);
+	return value;
+}
+
+void scratch_copy(const struct task *from, const struct task *to, size_t length)
+{
+	unsigned char bytes[PAGE];
+	space_read(from->space, from->space->scratch, bytes, length);
+	space_write(to->space, to->space->scratch, bytes, length);
+}
+
+uint64_t scratch_value(const struct task *task)
+{
+	uint64_t value;
+	space_read(task->space, task->space->scratch, &value, sizeof value);
+	return value;
 }
 
 /* Copies a string to the scratch area below `*top`, and returns its address. */

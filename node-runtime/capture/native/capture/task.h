@@ -6,6 +6,9 @@
 #include <sys/types.h>
 #include <sys/user.h>
 
+#include "failure.h"
+#include "native/process-stat.h"
+
 enum { PAGE = 4096, SCRATCH_BYTES = 16 * PAGE, MAX_SPECIALS = 4 };
 
 /* A stopped thread, with the registers and the signal mask with which it would resume. */
@@ -31,20 +34,20 @@ struct space {
 	int special_count;
 };
 
-/* Reports the failure to the agent and exits. The kernel then resumes the originals and kills the copies. */
-_Noreturn void fail(const char *operation, int error);
-
-/* Like fail, for state that cannot be copied and that only a frozen process shows. */
-_Noreturn void refuse(const char *reason);
-
-/* Fails if `result` is a negated errno, and returns it otherwise. */
-long must(long result, const char *operation);
+/* The result of PTRACE_GET_RSEQ_CONFIGURATION. `area` is 0 if the thread has registered none. */
+struct rseq_registration {
+	uint64_t area;
+	uint32_t size, signature, flags, padding;
+};
 
 /* Opens /proc/PID/NAME, or fails. */
 int proc_open(pid_t pid, const char *name, int flags);
 
 /* Returns the allocated text of /proc/PID/NAME, or NULL. */
 char *proc_read(pid_t pid, const char *name);
+
+/* Returns a numeric field of /proc/PID/stat, or 0. */
+uint64_t read_stat(pid_t pid, enum stat_field field);
 
 /* Returns the task's next wait status, or -1 after a timeout. */
 int task_wait(pid_t tid);
@@ -54,6 +57,8 @@ void task_load(struct task *task, pid_t tid, struct space *space);
 
 /* Gives the task its recorded registers and signal mask. Returns 0 or -1. */
 int task_store(const struct task *task);
+
+struct rseq_registration rseq_of(const struct task *task);
 
 /* Opens the address space of a process, again after an exec. */
 void space_open(struct space *space, pid_t pid, int is_original);
@@ -71,6 +76,12 @@ pid_t task_created(void);
 /* Maps the scratch area, at `at` unless that is 0. */
 void scratch_map(struct task *task, uint64_t at);
 void scratch_unmap(struct task *task);
+
+/* Returns the first 8 bytes of the task's scratch area. */
+uint64_t scratch_value(const struct task *task);
+
+/* Copies the first bytes of one task's scratch area to the other's. */
+void scratch_copy(const struct task *from, const struct task *to, size_t length);
 
 /*
  * Makes the task execute `path`, and leaves it stopped at the new program's entry with all signals blocked. `args` ends

@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include "native/io.h"
-#include "native/records.h"
 #include "native/tracing/tracee.h"
 #include "traits.h"
 
@@ -40,18 +39,11 @@ int process_open(struct process *process, pid_t pid, int memory)
 	if (memory < 0 || process->text == NULL ||
 	    (process->mappings = calloc(lines + 1, sizeof(struct mapping))) == NULL)
 		return -1;
-	for (char *line = process->text, *next; (next = cut_at(line, '\n')) != NULL; line = next) {
-		struct mapping *mapping = &process->mappings[process->count++];
-		char rights[5];
-		int used = 0;
-		if (sscanf(line, "%lx-%lx %4c %lx %*s %lu %n", &mapping->start, &mapping->end, rights, &mapping->offset,
-		           &mapping->inode, &used) != 5)
-			return -1;
-		mapping->is_executable = rights[2] == 'x';
-		mapping->is_shared = rights[3] == 's';
-		mapping->path = line + used;
-	}
-	return 0;
+	char *rest = process->text;
+	int result;
+	while ((result = mapping_next(&rest, &process->mappings[process->count])) > 0)
+		process->count++;
+	return result;
 }
 
 void process_close(struct process *process)

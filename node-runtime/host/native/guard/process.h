@@ -6,16 +6,12 @@
 #include <stddef.h>
 #include <sys/types.h>
 
+#include "native/tracing/mappings.h"
+
 enum { JUMP_BYTES = 5, JUMP_OPCODE = 0xe9 };
 
 #define LOADER_NAME "ld-linux-x86-64.so.2"
 #define LIBC_NAME "libc.so.6"
-
-struct mapping {
-	uint64_t start, end, offset, inode;
-	int is_executable, is_shared;
-	const char *path;
-};
 
 struct process {
 	pid_t pid;

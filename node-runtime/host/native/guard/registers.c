@@ -10,8 +10,8 @@
 #include <string.h>
 #include <sys/ptrace.h>
 #include <sys/uio.h>
-#include <sys/wait.h>
 
+#include "native/hold-thread.h"
 #include "native/io.h"
 #include "native/tracing/tracee.h"
 #include "request.h"
@@ -87,8 +87,7 @@ int registers_write(void)
 		if (strcmp(records[count].key, "thread") != 0)
 			continue;
 		tid = (pid_t)read_number(records[count].value, INT32_MAX);
-		if (ptrace(PTRACE_SEIZE, tid, 0, 0) < 0 || ptrace(PTRACE_INTERRUPT, tid, 0, 0) < 0 ||
-		    waitpid(tid, NULL, __WALL) != tid)
+		if (hold_thread(tid) < 0)
 			fail("ptrace");
 	}
 	become_user(0);

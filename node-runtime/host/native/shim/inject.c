@@ -14,6 +14,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "native/hold-thread.h"
+
 #ifdef __i386__
 /* Only migrations transfer locks, and CRIU does not run on 32-bit PCs. */
 long fcntl_in_task(pid_t pid, int fd, int type, long long start, long long end)
@@ -71,13 +73,12 @@ long fcntl_in_task(pid_t pid, int fd, int type, long long start, long long end)
 {
 	struct flock lock = { .l_type = (short)type, .l_whence = SEEK_SET, .l_start = start, .l_len = end < 0 ? 0 : end - start + 1 };
 	struct user_regs_struct regs;
-	int status;
 	long result = -EIO;
-	if (ptrace(PTRACE_SEIZE, pid, 0, 0) < 0)
+	if (hold_thread(pid) < 0)
 		return -errno;
 	/* Block the task's signals, because a pending one would interrupt the step and be lost. */
 	uint64_t before, none = ~(1ULL << (SIGTRAP - 1));
-	if (ptrace(PTRACE_INTERRUPT, pid, 0, 0) == 0 && waitpid(pid, &status, __WALL) == pid && ptrace(PTRACE_GETREGS, pid, 0, &regs) == 0 &&
+	if (ptrace(PTRACE_GETREGS, pid, 0, &regs) == 0 &&
 	    ptrace(PTRACE_GETSIGMASK, pid, sizeof before, &before) == 0 && ptrace(PTRACE_SETSIGMASK, pid, sizeof none, &none) == 0) {
 		result = step(pid, regs, fd, &lock);
 		ptrace(PTRACE_SETSIGMASK, pid, sizeof before, &before);

@@ -1,0 +1,17 @@
+/* Ends the program after a failure. The kernel then resumes the originals and kills the copies. */
+#ifndef CAPTURE_FAILURE_H
+#define CAPTURE_FAILURE_H
+
+/* The number of the command that is being executed. */
+extern unsigned long line_number;
+
+/* Reports the failure to the agent. */
+_Noreturn void fail(const char *operation, int error);
+
+/* Like fail, for state that cannot be copied and that only a frozen process shows. */
+_Noreturn void refuse(const char *reason);
+
+/* Fails if `result` is a negated errno, and returns it otherwise. */
+long must(long result, const char *operation);
+
+#endif
