@@ -17,6 +17,8 @@ export interface AutoCaptureDeps {
   loads(): { readonly here: CpuDemand; readonly targets: readonly Target[] } | undefined;
   /** Whether this is an ordinary process of a user who has turned automatic capture on. */
   isWanted(process: OwnedProcess): boolean;
+  /** The process with which this one must migrate, because they share memory. It may be the process itself. */
+  leaderOf(process: OwnedProcess): Promise<OwnedProcess>;
   /** Captures the process and migrates it to the first target that can take it. It never rejects. */
   send(process: OwnedProcess, targets: readonly string[], onTarget: (target: string) => void): Promise<AutoOutcome>;
 }
@@ -43,6 +45,7 @@ export class AutoCapture implements Disposable {
   #paused: { readonly untilMs: number; readonly waitMs: number } | undefined;
   /** This member's load, which follows a rise at once and a fall slowly. */
   #usualWork = 0;
+  #isGrouping = false;
   #timer: Disposable;
 
   constructor(deps: AutoCaptureDeps) {
@@ -67,8 +70,24 @@ export class AutoCapture implements Disposable {
     this.#usualWork = Math.max(work, 0.9 * this.#usualWork);
     if (work < ONE_CPU / 2 || this.#targetsFor(ONE_CPU).length === 0) return this.#busy.pause();
     const busy = this.#busy.poll(now);
-    if (now < (this.#paused?.untilMs ?? now)) return;
+    if (now >= (this.#paused?.untilMs ?? now) && !this.#isGrouping) void this.#sendAll(busy, now);
+  }
+
+  /** A group counts as its leader, with the demand of all of its busy members. */
+  async #groupsOf(busy: readonly BusyProcess[]): Promise<BusyProcess[]> {
+    const groups = new Map<number, BusyProcess>();
     for (const process of busy) {
+      const leader = await this.#deps.leaderOf(process);
+      groups.set(leader.pid, { ...leader, weight: process.weight + (groups.get(leader.pid)?.weight ?? 0) });
+    }
+    return [...groups.values()].toSorted((a, b) => b.weight - a.weight);
+  }
+
+  async #sendAll(busy: readonly BusyProcess[], now: number): Promise<void> {
+    this.#isGrouping = true;
+    const groups = await this.#groupsOf(busy);
+    this.#isGrouping = false;
+    for (const process of groups) {
       const refusal = this.#refused.get(process.pid);
       const isSkipped =
         this.#departures.has(process.pid) || (refusal?.start === process.start && now < refusal.untilMs);

@@ -12,6 +12,7 @@ import type { MoveReport, WhyView } from '../model/job.ts';
 import type { Copies } from './copies.ts';
 import { requestRecords } from './core/job-request.ts';
 import { highestLimits, privateBytesOf } from './core/process.ts';
+import { runAdvice } from './core/run-advice.ts';
 import { type Capturable, type Inspection, inspect, type OwnedProcess, stillThere } from './inspect.ts';
 import { FrozenRefusal } from './linux/copier.ts';
 import type { ProcessLocks } from './process-locks.ts';
@@ -60,7 +61,9 @@ export class Capturer {
     const reasons = [...('reasons' in found ? found.reasons : []), ...immobility(places)].map(asCantmove);
     const earlier = this.#frozenRefusals.get(keyOf(process));
     const doubt = 'doubt' in found && { notAutomatic: found.doubt };
-    return { reasons: reasons.length === 0 && earlier !== undefined ? [earlier] : reasons, ...doubt, members };
+    const advice = runAdvice(reasons);
+    const shown = reasons.length === 0 && earlier !== undefined ? [earlier] : reasons;
+    return { reasons: shown, ...doubt, ...(advice !== undefined && { advice }), members };
   }
 
   /**
@@ -171,11 +174,15 @@ export class Capturer {
 }
 
 /** The original keeps its memory until the commit point. */
-function memoryShortage({ tree }: Capturable): string[] {
-  const [wanted, free] = [privateBytesOf(tree), availableBytes()].map((bytes) => Math.round(bytes / 2 ** 20));
+function memoryShortage(found: Capturable): string[] {
+  const [wanted, free] = [memoryOf(found), availableBytes()].map((bytes) => Math.round(bytes / 2 ** 20));
   return Number(wanted) < Number(free)
     ? []
     : [`copying it needs ${wanted} MB of memory at home, and ${free} MB are free`];
+}
+
+function memoryOf({ tree, plan }: Capturable): number {
+  return plan.files.reduce((sum, { bytes, directory }) => sum + (directory ? 0 : bytes), privateBytesOf(tree));
 }
 
 function immobility(places: readonly Candidate[]): string[] {
@@ -186,7 +193,7 @@ function immobility(places: readonly Candidate[]): string[] {
 function needOf(found: Inspection, places: readonly Candidate[]): Need {
   const here = places.find(({ self }) => self);
   if (here === undefined) throw new PlumpError('PLUMP_BUSY', 'this member does not know its own state yet');
-  const memoryBytes = 'tree' in found ? 2 * privateBytesOf(found.tree) : 0;
+  const memoryBytes = 'tree' in found ? 2 * memoryOf(found) : 0;
   return {
     memoryBytes,
     cpuFlags: here.cpuFlags,

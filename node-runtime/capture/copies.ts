@@ -19,6 +19,7 @@ import { type Step, step } from './core/step.ts';
 import { isSameInode } from '../model/job-spec.ts';
 import { type Capturable, inspect } from './inspect.ts';
 import { Copier } from './linux/copier.ts';
+import { excludeRivals } from './linux/lock-rivals.ts';
 import { ageMsOf, readAgain, readStrings } from './linux/read-stat.ts';
 import type { StoredJob } from '../home/wire/journal-entry.ts';
 import { C_CONSTANTS } from '../model/c-constants.ts';
@@ -26,7 +27,7 @@ import { pollUntil } from '../base/poll-until.ts';
 
 export interface CopiesDeps {
   readonly guests: Pick<Guests, 'all'>;
-  readonly kernel: Pick<HomeKernel, 'homeMounts'>;
+  readonly kernel: Pick<HomeKernel, 'homeMounts' | 'ownFileServer'>;
   /** The file in which the journal stores this job. */
   journalFile(id: string): string;
   readonly clock: Clock;
@@ -56,11 +57,12 @@ export class Copies implements CaptureOps {
     const expected = this.expected.get(pid);
     if (expected === undefined) throw new PlumpError('PLUMP_STOPPED', 'the agent was restarted');
     const mounts = await this.#deps.kernel.homeMounts();
+    const server = job.local ? undefined : this.#deps.kernel.ownFileServer(job.spec.user);
     const copier = new Copier();
     this.#copiers.set(job, copier);
     const frozen = await copier.run([step('freezing it', 'freeze', pid, BigInt(start), uid), this.#attachStep(job)]);
     // The process has run since it was inspected. Only what is read now, while it is frozen, can be relied on.
-    const now = await inspect({ pid, start, uid }, { ...mounts, copier: copier.pid });
+    const now = await inspect({ pid, start, uid }, { ...mounts, copier: copier.pid, server });
     if ('reasons' in now) throw new PlumpError('PLUMP_BUSY', `cantmove: ${now.reasons.join('; ')}`);
     const { tree, plan } = now;
     const { user, parent } = tree[0];
@@ -76,7 +78,10 @@ export class Copies implements CaptureOps {
       deputyVariable(job.id, token, parent, plan.forwarded),
     ];
     const prepare = step('preparing the deputy', 'prepare', ...handOver, name, ...shortened(argv));
-    await checkSameFiles(now, await copier.run([...copySteps(tree, plan), prepare]), job.local);
+    const copies = await copier.run([...copySteps(tree, plan), prepare]);
+    await checkSameFiles(now, copies, job.local);
+    const ignored = [...copies.keys(), ...copies.values(), copier.pid, server ?? []].flat();
+    await excludeRivals(copier, { locks: plan.locks, uid, ignored, copier: copier.pid }, server);
     return { argv, cwd: tree[0].cwd, ageMs: ageMsOf(job.deputy) };
   }
 
@@ -138,12 +143,14 @@ async function checkSameFiles(
     !/^\/(proc|sys)(\/|$)/.test(descriptor.target) &&
     (plan.origins.get(descriptor) === 'path' ||
       plan.forwarded.some((other) => other.descriptor === descriptor && other.as === 'file'));
+  const copied = new Set(plan.files.flatMap(({ mappings }) => mappings));
   for (const { pid, mappings, descriptors } of tree) {
     const copy = copies.get(pid) ?? 0;
     const mapped = new Map((await readMappings(copy, 'maps')).map(({ name, file }) => [name, file]));
     const inodeOf = (fd: number) => fieldOf(readText(`/proc/${copy}/fdinfo/${fd}`), 'ino');
     const other =
-      mappings.find(({ name, file }) => file !== undefined && !isSame(mapped.get(name), file))?.name ??
+      mappings.find((one) => one.file !== undefined && !copied.has(one) && !isSame(mapped.get(one.name), one.file))
+        ?.name ??
       descriptors.find((one) => isReopened(one) && !isSame(inodeOf(one.fd), fieldOf(one.info, 'ino')))?.target;
     if (other !== undefined)
       throw new PlumpError('PLUMP_BUSY', `${JSON.stringify(other)} was replaced during the capture`);

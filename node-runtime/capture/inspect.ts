@@ -11,15 +11,19 @@ import type { UnfollowedMount } from '../model/guest-ops.ts';
 import { readCommandNeeds } from './command-needs.ts';
 import { descriptorDoubt } from './core/auto-rules.ts';
 import { confinementReasons } from './core/confinement.ts';
+import { type CopiedFile, directoryOf } from './core/copied-files.ts';
 import { type DescriptorPlan, planDescriptors } from './core/descriptors.ts';
 import { aboutDescendant, captureReasons } from './core/eligibility.ts';
 import { controlsTerminal, type TerminalState } from './core/job-request.ts';
 import { accessMode, OPEN, type ProcessId, type ProcessTree, writesThrough } from './core/process.ts';
 import type { Surroundings } from './core/surroundings.ts';
 import { findKernelTies } from './linux/kernel-ties.ts';
+import { rivalReasons } from './linux/lock-rivals.ts';
 import { findOutsiders } from './linux/outsiders.ts';
+import { readCopiedFiles } from './linux/read-copied-files.ts';
 import { readTerminal, readTreeDescriptors } from './linux/read-descriptors.ts';
 import { readConfinement, readDescendants, readProcess } from './linux/read-process.ts';
+import { readUnixFacts } from './linux/read-socket.ts';
 import { readAgain } from './linux/read-stat.ts';
 import { C_CONSTANTS } from '../model/c-constants.ts';
 
@@ -45,6 +49,8 @@ export interface InspectOptions extends Pick<NeedsContext, 'followed' | 'unfollo
   readonly isQuick?: boolean;
   /** The pid of the program that has frozen the tree. */
   readonly copier?: number;
+  /** The pid of the server of home's files for the job that gets the copy. */
+  readonly server?: number | undefined;
 }
 
 const CAN_CAPTURE = process.arch === 'x64';
@@ -103,19 +109,33 @@ async function inspectState(stats: readonly ProcessStat[], options: InspectOptio
   ]);
   const processes = states.map((state, index) => ({ ...state, descriptors: descriptors[index] ?? [] }));
   const tree = processes as unknown as ProcessTree;
+  const { files, directories } = await readCopiedFiles(tree, unexported);
   // The remaining checks read every process or start a program, and most processes have a reason by now.
-  const early = judge(tree, { unexported, outsiders: undefined, denied: new Set() });
+  const early = judge(tree, {
+    unexported,
+    files,
+    directories,
+    outsiders: undefined,
+    peers: undefined,
+    calls: new Set(),
+    denied: new Set(),
+  });
   if ('reasons' in early || isQuick) return early;
-  const [outsiders, denied, needs, ties] = await Promise.all([
-    findOutsiders(tree),
-    findDenied(tree, unexported),
+  const [outsiders, denied, unix, needs, ties] = await Promise.all([
+    findOutsiders(tree, files),
+    findDenied(tree, files, unexported),
+    readUnixFacts(tree),
     readCommandNeeds(tree, options),
     findKernelTies(tree),
   ]);
-  const around = { unexported, outsiders, denied };
+  const around = { unexported, files, directories, outsiders, denied, ...unix };
   const found = judge(tree, around);
   const reasons = [...('reasons' in found ? found.reasons : []), ...needs, ...ties];
   if ('reasons' in found || reasons.length > 0) return { reasons };
+  const { copier, server } = options;
+  const ignored = [...tree.map(({ pid }) => pid), server ?? []].flat();
+  const rivals = await rivalReasons({ locks: found.plan.locks, uid: tree[0].user.uid, ignored, copier });
+  if (rivals.length > 0) return { reasons: rivals };
   const doubt = descriptorDoubt(found.plan, around);
   return doubt === undefined ? found : { ...found, doubt: displayable(doubt) };
 }
@@ -133,8 +153,12 @@ function judge(tree: ProcessTree, around: Surroundings): Inspection {
   return reasons.length > 0 ? { reasons } : { tree, plan, terminal };
 }
 
-/** The paths that the tree has open or mapped, but that its user could not open again. */
-async function findDenied(tree: ProcessTree, unexported: readonly UnfollowedMount[]): Promise<ReadonlySet<string>> {
+/** The paths that the tree has open or mapped but its user could not open again, and unwritable directories of copies. */
+async function findDenied(
+  tree: ProcessTree,
+  copied: readonly CopiedFile[],
+  unexported: readonly UnfollowedMount[],
+): Promise<ReadonlySet<string>> {
   const wanted: WantedFile[] = tree.flatMap(({ cwd, mappings, descriptors }) => [
     { path: cwd, modes: '' },
     ...mappings.map((mapping) => ({ path: mapping.name, modes: writesThrough(mapping) ? 'rw' : 'r' })),
@@ -145,6 +169,9 @@ async function findDenied(tree: ProcessTree, unexported: readonly UnfollowedMoun
         modes: (one.flags & OPEN.path) === 0 ? (['r', 'w'][accessMode(one)] ?? 'rw') : '',
       })),
   ]);
+  wanted.push(
+    ...copied.flatMap((file) => directoryOf(file) ?? []).map((directory) => ({ path: directory, modes: 'w' })),
+  );
   const distinct = [...new Map(wanted.map((file) => [`${file.modes}:${file.path}`, file])).values()];
   const files = distinct.filter(({ path }) => path.startsWith('/') && touchedMounts(unexported, [path]).length === 0);
   const { answers } = await checkFileAccess({ user: tree[0].user, root: '/' }, files);

@@ -22,6 +22,7 @@ import { AutoUsers } from './auto-users.ts';
 import { Capturer, type CapturerDeps } from './capturer.ts';
 import { autoExclusion } from './core/auto-rules.ts';
 import { type OwnedProcess, stillThere } from './inspect.ts';
+import { groupLeaderOf, groupMembersOf } from './linux/memory-groups.ts';
 import { readProgramTraits } from './linux/program-traits.ts';
 import { readDescendants } from './linux/read-process.ts';
 import { ageMsOf, numbersIn, readAgain, readOwner, readStrings } from './linux/read-stat.ts';
@@ -65,6 +66,7 @@ export class Processes implements Disposable {
       clock,
       loads: () => this.#loads(),
       isWanted: (process) => this.#users.has(process.uid) && isOrdinary(process),
+      leaderOf,
       send: (...args) => this.#send(...args),
     });
   }
@@ -179,12 +181,20 @@ export class Processes implements Disposable {
     };
   }
 
-  /** Children are left where they are, because their PIDs at home would stop working without anybody having asked. */
+  /**
+   * Children are left where they are, because their PIDs at home would stop working without anybody having asked. Those
+   * that share memory with their parent can migrate in no other way.
+   */
   async #notAutomatic(stat: ProcessStat, uid: number): Promise<string | undefined> {
     if (!this.#users.has(uid)) return "'plumpos auto' is off";
     if (this.#isHeldHere()) return 'this member has stay, lstay, bring or quiet set (plumpos ctl)';
-    const exclusion = autoExclusion(await readProgramTraits(stat, uid));
-    return exclusion ?? (readDescendants(stat, 1).length > 1 ? 'it has child processes' : undefined);
+    const hasChildren = readDescendants(stat, 1).length > 1;
+    const members = hasChildren ? await groupMembersOf(stat) : [];
+    for (const process of [stat, ...members]) {
+      const exclusion = autoExclusion(await readProgramTraits(process, uid));
+      if (exclusion !== undefined) return exclusion;
+    }
+    return hasChildren && members.length === 0 ? 'it has child processes' : undefined;
   }
 
   #isHeldHere(): boolean {
@@ -232,4 +242,10 @@ export class Processes implements Disposable {
       return outcome === 'failed' && readAgain(process) === undefined ? 'stays' : outcome;
     }
   }
+}
+
+async function leaderOf(process: OwnedProcess): Promise<OwnedProcess> {
+  const stat = readAgain(process);
+  const { pid, start } = stat === undefined ? process : await groupLeaderOf(stat, process.uid);
+  return { pid, start, uid: process.uid };
 }

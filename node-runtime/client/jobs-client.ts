@@ -119,6 +119,7 @@ const decodeSweep: Decoder<SweepReport> = object({ moved: integer(), stayed: lis
 const decodeWhy: Decoder<WhyView> = object({
   reasons: list(text()),
   notAutomatic: optional(text()),
+  advice: optional(text()),
   members: list(object({ name: text(), reasons: list(text()) })),
 });
 

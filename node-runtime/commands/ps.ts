@@ -80,19 +80,17 @@ function queueText({ length, running, jobs }: QueueView): string {
 /** A job with the reasons that it cannot move: its own (`why`) and those of each other member. */
 type ExplainedJob = Pick<JobView, 'pid' | 'host' | 'argv'> & {
   readonly notAutomatic?: string;
+  readonly advice?: string;
   readonly why: readonly string[];
   readonly members: WhyView['members'];
 };
 
 /** Returns the table of `ps --why`, with one line per reason. */
 export function whyText(jobs: readonly ExplainedJob[]): string {
-  const rows = jobs.flatMap(({ pid, host, argv, why, members, notAutomatic }) =>
-    linesOf({ reasons: why, members }, notAutomatic).map((reason) => [
-      String(pid),
-      host,
-      withoutControls(reason),
-      commandText(argv.join(' ')),
-    ]),
+  const rows = jobs.flatMap(({ pid, host, argv, why, members, notAutomatic, advice }) =>
+    [...linesOf({ reasons: why, members }, notAutomatic), advice ?? []]
+      .flat()
+      .map((reason) => [String(pid), host, withoutControls(reason), commandText(argv.join(' '))]),
   );
   return tableText([['PID', 'HOST', 'WHY', 'COMMAND'], ...rows]);
 }

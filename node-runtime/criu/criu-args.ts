@@ -1,5 +1,6 @@
 // Builds the command lines with which CRIU dumps and restores a job.
 import { C_CONSTANTS } from '../model/c-constants.ts';
+import { GHOST_LIMIT_MB } from '../model/job-spec.ts';
 /** The parameters of a dump. */
 export interface DumpRequest {
   /** A pre-dump takes only the memory, and lets the tasks continue before it sends the pages. */
@@ -22,8 +23,6 @@ export interface RestoreRequest {
 
 /** The name of the job's network namespace in its images. */
 const NET = 'jobnet';
-/** CRIU copies deleted open files ("ghost files") into the image, each up to this size. */
-export const GHOST_LIMIT_MB = 128;
 /** CRIU's own comparison of CPUs knows neither hints nor adapted jobs. Home applies the rules of docs/cpus.md. */
 const CPU_CHECK = '--cpu-cap=none';
 const COMMON = `-v2 --manage-cgroups=ignore --tcp-established --file-locks --ghost-limit ${GHOST_LIMIT_MB}M --leave-stopped`;

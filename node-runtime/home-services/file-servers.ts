@@ -94,6 +94,10 @@ export class FileServers implements AsyncDisposable {
     return [...this.#servers.values()].map(({ member, user }) => ({ member, user }));
   }
 
+  pidOf(member: string, user: JobUser): number | undefined {
+    return this.#servers.get(userKey(member, user))?.process.pid;
+  }
+
   /** Stops the server, so that file access blocks until the next grant. It keeps its locks. */
   hold(member: string, user: JobUser): Promise<void> {
     return this.#halt(userKey(member, user), 'SIGSTOP');

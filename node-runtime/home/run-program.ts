@@ -10,7 +10,7 @@ import { jobLimits } from '../job/core/job-limits.ts';
 import type { StartAnswer } from './core/hooks.ts';
 import { findNode } from '../model/find-node.ts';
 import type { HomeKernel, UnfollowedMount } from '../model/guest-ops.ts';
-import { type HomeMount, type JobSpec, MAX_MOUNTS, MAX_TASKS } from '../model/job-spec.ts';
+import { connectionsOf, type HomeMount, type JobSpec, MAX_MOUNTS, MAX_TASKS } from '../model/job-spec.ts';
 import type { NodeView } from '../model/member.ts';
 import type { RunRequest } from './wire/decode.ts';
 import type { Caller } from './linux/caller.ts';
@@ -58,6 +58,8 @@ export async function runProgram(
 ): Promise<StartAnswer> {
   const { cwd } = caller;
   if (cwd === undefined) throw new PlumpError('PLUMP_INPUT', 'the working directory was deleted');
+  if (deps.capture === undefined && connectionsOf(request.program).length > 0)
+    throw new PlumpError('PLUMP_PROTOCOL', 'only a captured process has connections');
   const { followed, unfollowed, mounts } = await deps.files.of(caller.user, cwd);
   const isSmallHome = deps.members.some((member) => member.self && is32Bit(member));
   const where = typeof request.where === 'string' ? request.where : request.where.map((name) => overlayOf(deps, name));

@@ -158,6 +158,8 @@ export interface HomeKernel {
   grant(member: string, user: JobUser, mounts?: readonly HomeMount[]): Promise<GrantedAccess>;
   /** The members and users that have not been fenced, including those of an earlier agent. */
   grants(): Promise<readonly { readonly member: string; readonly user: JobUser }[]>;
+  /** The PID of the server for this user's jobs at home itself, if one runs. */
+  ownFileServer(user: JobUser): number | undefined;
   /** Makes the member's calls block until the next grant. Nothing is lost. */
   hold(member: string, user: JobUser): Promise<void>;
   /** Refuses the member's calls until the next grant. The member drops all but the system files from its cache. */

@@ -57,20 +57,28 @@ const sameStdio = object({ same: integer(0, 1) });
 const decodeStdio = either(choice('pipe', 'null', 'tty', 'closed'), either(sameStdio, fileStdio));
 export type Stdio = Decoded<typeof decodeStdio>;
 
+export const SOCKET_ADDRESSES = /^(?:unix|(?:(?:::1|(?:::ffff:)?\d{1,3}(?:\.\d{1,3}){3}) \d{1,5}(?: |$)){2})$/;
+
 /**
  * An inherited descriptor above 2. `in` and `out` are pipes. `real` is the caller's own descriptor, for a job that stays
- * at home; the number is that of the deputy's socket from which the shim takes it (host/native/shim/borrow.c).
+ * at home; the number is that of the deputy's socket from which the shim takes it (host/native/shim/borrow.c). `socket` is a
+ * connection of a captured process: `unix`, or `LOCAL PORT REMOTE PORT` for TCP.
  */
 const decodeExtra = object({
   fd: integer(3, 2 ** 20),
   kind: either(
     choice('in', 'out', 'null', 'tty'),
-    either(either(object({ same: integer(0, 2 ** 20) }), object({ real: integer(0, 2 ** 20) })), fileStdio),
+    either(
+      either(object({ same: integer(0, 2 ** 20) }), object({ real: integer(0, 2 ** 20) })),
+      either(object({ socket: text({ pattern: SOCKET_ADDRESSES }) }), fileStdio),
+    ),
   ),
 });
 export type Extra = Decoded<typeof decodeExtra>;
 export const MAX_EXTRAS = 64;
 export const MAX_FORWARDED_PORTS = 64;
+/** CRIU copies deleted open files ("ghost files") into the image, each up to this size. */
+export const GHOST_LIMIT_MB = 128;
 
 /** A resource limit from getrlimit. The values are decimal strings, because 2^64 - 1 means unlimited. */
 const rlimit = object({
@@ -229,3 +237,8 @@ export const decodeJobSpec = object({
   orphanMs: integer(1000),
 });
 export type JobSpec = Decoded<typeof decodeJobSpec>;
+
+/** The addresses of each connection of a captured process. */
+export function connectionsOf({ extras = [] }: Pick<JobSpec, 'extras'>): string[] {
+  return extras.flatMap(({ kind }) => (typeof kind === 'object' && 'socket' in kind ? kind.socket : []));
+}

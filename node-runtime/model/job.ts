@@ -104,6 +104,8 @@ export interface WhyView {
   readonly reasons: readonly string[];
   /** For an ordinary process that could be captured: why `plumpos auto` leaves it alone. */
   readonly notAutomatic?: string;
+  /** For an ordinary process that cannot be captured: what would let it migrate. */
+  readonly advice?: string;
   /** Every other member that answers, and why it could not take the job. */
   readonly members: readonly { readonly name: string; readonly reasons: readonly string[] }[];
 }

@@ -61,7 +61,7 @@ export function withoutPredecessors<T extends Pick<NodeView, 'name' | 'macs' | '
 }
 
 /** Version of the protocol between members. A member with another version is listed as incompatible and not used. */
-export const PROTOCOL = 11;
+export const PROTOCOL = 12;
 
 /** One row of `plumpos nodes --json`. The load fields are present only if this member has received them. */
 export interface NodeView extends MemberEntry, Partial<NodeLoad> {

@@ -3,6 +3,7 @@
 #include "tunnel.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
@@ -15,6 +16,7 @@ enum {
 	MESSAGE_DATA = 'D',
 	MESSAGE_CREDIT = 'W', /* the receiver has delivered another CREDIT_BYTES */
 	MESSAGE_END = 'F',    /* the sender's socket has reached the end of its input */
+	MESSAGE_LOST = 'L',   /* the sender's socket has received descriptors */
 	MESSAGE_CLOSE = 'C',  /* the sender's last message; the number is free again once both ends have sent it */
 };
 
@@ -33,6 +35,7 @@ struct connection {
 static struct connection connections[MAX_CONNECTIONS];
 static int limit; /* the connections from this number on have never been used */
 static struct tunnel_end self;
+static int has_lost_descriptors;
 
 void tunnel_open(struct tunnel_end end)
 {
@@ -100,6 +103,21 @@ void tunnel_add(int fd, unsigned port)
 	begin(number, fd);
 }
 
+/* The program's options must not hold data back. */
+void tunnel_adopt(int fd)
+{
+	fcntl(fd, F_SETFL, O_NONBLOCK);
+	setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &(int){ 1 }, sizeof(int));
+	setsockopt(fd, IPPROTO_TCP, TCP_CORK, &(int){ 0 }, sizeof(int));
+	if (free_number() >= 0)
+		begin(free_number(), fd);
+}
+
+int tunnel_has_lost_descriptors(void)
+{
+	return has_lost_descriptors;
+}
+
 int tunnel_send_ports(const unsigned *ports, size_t count)
 {
 	unsigned char bytes[2 * MAX_FORWARDED_PORTS];
@@ -143,6 +161,7 @@ static void receive(int type, int number, const unsigned char *payload, size_t l
 	else if (type == MESSAGE_DATA && ring_put(ring, ring->end, payload, length) < 0)
 		connection->read_failed = connection->write_failed = 1;
 	connection->credit += type == MESSAGE_CREDIT ? CREDIT_BYTES : 0;
+	has_lost_descriptors |= type == MESSAGE_LOST;
 	connection->end_received |= type == MESSAGE_END;
 	connection->close_received |= type == MESSAGE_CLOSE;
 	release_if_closed(connection);
@@ -174,6 +193,12 @@ static int can_write(const struct connection *connection)
 	       (ring_used(&connection->received) > 0 || (connection->end_received && !connection->is_shut));
 }
 
+/* Only a hangup tells a Unix socket that was closed from one that was shut down for writing. */
+static int awaits_hangup(const struct connection *connection)
+{
+	return connection->end_sent && !connection->is_shut && !connection->write_failed;
+}
+
 int tunnel_frame(const struct stream_frame *frame)
 {
 	return frame->type == STREAM_DATA ? ring_put(&self.in->ring, frame->offset, frame->payload, frame->length) : -1;
@@ -202,18 +227,31 @@ int tunnel_poll(struct pollfd *fds)
 		struct connection *connection = &connections[i];
 		int is_open = connection->is_used && !connection->close_sent;
 		short events = is_open ? (can_read(connection) ? POLLIN : 0) | (can_write(connection) ? POLLOUT : 0) : 0;
-		connection->polled = events == 0 ? -1 : count;
-		if (events != 0)
+		int is_polled = events != 0 || (is_open && awaits_hangup(connection));
+		connection->polled = is_polled ? count : -1;
+		if (is_polled)
 			fds[count++] = (struct pollfd){ .fd = connection->fd, .events = events };
 	}
 	return count;
 }
 
+static int is_unix(int fd)
+{
+	int family = 0;
+	getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &family, &(socklen_t){ sizeof family });
+	return family == AF_UNIX;
+}
+
 static void read_socket(struct connection *connection, int number)
 {
 	static unsigned char bytes[MAX_PAYLOAD];
-	ssize_t n = read(connection->fd, bytes, connection->credit < sizeof bytes ? connection->credit : sizeof bytes);
-	if (n > 0) {
+	struct iovec buffer = { bytes, connection->credit < sizeof bytes ? connection->credit : sizeof bytes };
+	struct msghdr message = { .msg_iov = &buffer, .msg_iovlen = 1 };
+	ssize_t n = recvmsg(connection->fd, &message, 0);
+	if (n > 0 && message.msg_flags & MSG_CTRUNC && is_unix(connection->fd)) {
+		has_lost_descriptors = connection->read_failed = connection->write_failed = 1;
+		send_message(MESSAGE_LOST, number, NULL, 0);
+	} else if (n > 0) {
 		send_message(MESSAGE_DATA, number, bytes, (size_t)n);
 		connection->credit -= (size_t)n;
 	} else if (n == 0 && !connection->write_failed) {
@@ -257,6 +295,8 @@ void tunnel_move(const struct pollfd *fds)
 		if (!connection->is_used || connection->close_sent)
 			continue;
 		int events = connection->polled < 0 ? 0 : fds[connection->polled].revents;
+		if (events & (POLLHUP | POLLERR) && awaits_hangup(connection))
+			connection->write_failed = 1;
 		if (events & ~POLLOUT && can_read(connection))
 			read_socket(connection, i);
 		if (events & ~POLLIN && can_write(connection))

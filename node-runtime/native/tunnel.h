@@ -1,6 +1,7 @@
 /*
  * The tunnel carries a job's connections to its home's local services inside the job stream, so they survive a
- * migration. The shim accepts a connection, and the deputy, which runs as the user, connects to the service.
+ * migration. The shim accepts a connection, and the deputy, which runs as the user, connects to the service. It also
+ * carries the connections of a captured process, whose real sockets stay with the deputy.
  * A message is u8 type, u8 connection, u16le payload length, payload.
  */
 #ifndef PLUMPOS_TUNNEL_H
@@ -35,6 +36,12 @@ int tunnel_has_room(void);
 
 /* Takes an accepted, non-blocking socket. Call it only if the tunnel has room. */
 void tunnel_add(int fd, unsigned port);
+
+/* Takes a socket that the job has had from its start. Both ends adopt theirs in the same order, before any other. */
+void tunnel_adopt(int fd);
+
+/* Whether a program has sent descriptors over a connection, which was reset because they cannot follow. */
+int tunnel_has_lost_descriptors(void);
 
 /* Tells the shim which ports to listen on. Returns 0 if the list cannot be queued now. */
 int tunnel_send_ports(const unsigned *ports, size_t count);

@@ -10,13 +10,22 @@ import { compileC } from './compile-c.ts';
 import { upstreamTarball } from './upstream-tarball.ts';
 
 const START = path.resolve(import.meta.dirname, '../fixtures/capture/zdtm-start.c');
-const LIBRARY = ['lib/datagen', 'lib/msg', 'lib/parseargs', 'lib/lock', 'lib/streamutil', 'static/get_smaps_bits'];
+const LIBRARY = [
+  ...'datagen msg parseargs lock streamutil file fs mem unix'.split(' ').map((name) => `lib/${name}`),
+  'static/get_smaps_bits',
+  'static/ofd_file_locks',
+];
 const FLAGS = ['-w', '-D_GNU_SOURCE', '-D_LARGEFILE64_SOURCE', '-I', 'lib', '-iquote', 'lib/arch/x86/include'];
+/** For the tests whose required options are not simply all names in their source. */
+const OPTIONS: Readonly<Record<string, readonly string[]>> = {
+  umask00: ['--mask=0345'],
+  unlink_fstat00: ['--filename=filename'],
+};
 
 /** Returns a cached directory with `programs/NAME`, its arguments in `programs/NAME.args`, and all as `programs.tar`. */
 export async function zdtmPrograms(names: readonly string[]): Promise<string> {
   const tarball = await upstreamTarball('criu', 'trixie');
-  const inputs = { tarball, names, FLAGS, LIBRARY, start: readFileSync(START, 'utf8') };
+  const inputs = { tarball, names, FLAGS, LIBRARY, OPTIONS, start: readFileSync(START, 'utf8') };
   const { folder } = await new StepCache(cacheFolder(process.env)).result('zdtm', inputs, async (out) => {
     const [source, programs] = [path.join(out, 'source'), path.join(out, 'programs')];
     const tools = await openTools('image', { env: process.env, notice: () => {} });
@@ -34,18 +43,25 @@ export async function zdtmPrograms(names: readonly string[]): Promise<string> {
       path.join(cwd, 'library.c'),
       [...LIBRARY.map((name) => `${name}.c`), START].map((part) => `#include "${part}"\n`).join(''),
     );
+    const makefile = readFileSync(path.join(cwd, 'static/Makefile'), 'utf8');
     await pLimit(2).map(names, async (name) => {
-      await compileC(path.join(programs, name), [`static/${name}.c`, 'library.c'], { cwd, flags: FLAGS });
+      const flags = [...FLAGS, ...definesOf(name, makefile)];
+      await compileC(path.join(programs, name), [`static/${name}.c`, 'library.c'], { cwd, flags });
       const required = readFileSync(path.join(cwd, `static/${name}.c`), 'utf8').matchAll(
         /^TEST_OPTION\((\w+), string, .*, 1\)/gm,
       );
       writeFileSync(
         path.join(programs, `${name}.args`),
-        [...required].map(([, option]) => `--${option}=${option}`).join(' '),
+        (OPTIONS[name] ?? [...required].map(([, option]) => `--${option}=${option}`)).join(' '),
       );
     });
     await execa('tar', ['-cf', 'programs.tar', 'programs'], { cwd: out });
     rmSync(source, { recursive: true });
   });
   return folder;
+}
+
+/** Some tests are another test's source with a macro. */
+function definesOf(name: string, makefile: string): string[] {
+  return makefile.split('\n').flatMap((line) => (line.startsWith(`${name}:`) ? (line.match(/-D\S+/g) ?? []) : []));
 }

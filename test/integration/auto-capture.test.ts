@@ -16,6 +16,7 @@ test('of three busy processes, one is sent to each idle member, and a sleeping o
     clock: systemClock(),
     loads: () => ({ here: member('home', 300), targets: [member('n1', 0), member('n2', 0)] }),
     isWanted: ({ pid }) => [sleeper, ...loops].some((child) => child.pid === pid),
+    leaderOf: async (process) => process,
     // The migrations never finish, so the loads above stay true.
     send: ({ pid }, [to]) => (sent.push({ pid, to }), new Promise(() => {})),
   });

@@ -90,9 +90,12 @@ test.serial('a job whose deputy the hangup ends before it can ignore that is sta
   t.deepEqual(await run('PATH=.:$PATH nohup /usr/lib/plumpos/plumpos batch echo ::: a; ls hit'), [0, 'a\nhit\n', '']);
 });
 
+const ON_ONE_PC =
+  'plumpos batch: this batch runs on one PC, because the job around it has left its home, or that home is not a head\n';
+
 test.serial('a batch inside a job runs its commands as processes of that job', async (t) => {
   writeFileSync(file('sample.sh'), `plumpos batch -k 'echo '$1' {} $PARALLEL_SEQ' ::: x y`);
-  t.deepEqual(await run('plumpos batch sh sample.sh ::: a'), [0, 'a x 1\na y 2\n', '']);
+  t.deepEqual(await run('plumpos batch sh sample.sh ::: a'), [0, 'a x 1\na y 2\n', ON_ONE_PC]);
 });
 
 test.serial('inside a job, --timeout ends a command with its children', async (t) => {
@@ -105,7 +108,7 @@ test.serial('inside a job, --timeout ends a command with its children', async (t
 test.serial('a limit that is not enforced is named once by a batch, and is no part of its results', async (t) => {
   const warning = 'warning: --mem is not enforced inside another job\n';
   const batch = 'plumpos run plumpos batch --mem 50M --results out echo ::: a b; cat out/1/*/stderr; rm -r out';
-  t.deepEqual(await run(batch), [0, '', `plumpos batch: ${warning}`]);
+  t.deepEqual(await run(batch), [0, '', `${ON_ONE_PC}plumpos batch: ${warning}`]);
   t.deepEqual(await run('plumpos run plumpos run --mem 50M echo a'), [0, 'a\n', `plumpos run: ${warning}`]);
 });
 
@@ -206,7 +209,7 @@ for (const [where, prefix] of [
   test.serial(`a command${where} may leave a background process, which can go on writing`, async (t) => {
     const job = `'echo {}; (until [ -e go ]; do sleep 0.1; done; echo late; touch done) &' ::: a`;
     writeFileSync(file('sweep.sh'), `plumpos batch ${job}; touch go; until [ -e done ]; do sleep 0.1; done`);
-    t.deepEqual(await run(`${prefix}sh sweep.sh`), [0, 'a\n', '']);
+    t.deepEqual(await run(`${prefix}sh sweep.sh`), [0, 'a\n', prefix === '' ? '' : ON_ONE_PC]);
   });
 
   test.serial(`a full TMPDIR stops a batch${where}, which keeps nothing of the cut output`, async (t) => {

@@ -34,13 +34,24 @@ function countInScript(line: string): string {
 }
 
 const WAIT_FOR_STOP = 'while not os.path.exists("stop"): time.sleep(0.02)';
+const IN_CHILD = `if os.fork():\n ${WAIT_FOR_STOP}\n os.wait(); os._exit(0)`;
 const AS_USER = `setpriv --reuid=${USER} --regid=${USER} --clear-groups`;
 /** A filter of one instruction, which allows every call. */
 const SECCOMP = `libc.prctl(38, 1, 0, 0, 0); code = ctypes.c_uint64(0x7fff000000000006)
 libc.prctl(22, 2, (ctypes.c_uint64 * 2)(1, ctypes.addressof(code)))`;
 
 const CASES: readonly (readonly [what: string, command: string, reason: RegExp, startedBy?: number])[] = [
-  ['shared memory', countAfter('memory = mmap.mmap(-1, 4096)'), /shared memory \(\/dev\/zero\)/],
+  [
+    "its parent's shared memory",
+    countAfter(`memory = mmap.mmap(-1, 4096)\n${IN_CHILD}`),
+    /shared memory \(\/dev\/zero\) with process \d+/,
+  ],
+  [
+    'shared memory that has a name',
+    countAfter(`import atexit; name = f"/dev/" + f"shm/results-{os.getpid()}"
+f = open(name, "w"); atexit.register(os.unlink, name)`),
+    /shared memory \(.*results-\d+\) that other processes can open by its name/,
+  ],
   [
     'a file that another process has mapped',
     countAfter(`with open("f", "w+") as f: f.truncate(4096); memory = mmap.mmap(f.fileno(), 0)
@@ -57,8 +68,56 @@ with open("f") as f: view = mmap.mmap(f.fileno(), 0, prot=mmap.PROT_READ)`),
   ],
   ['a socket', countAfter('s = socket.socket(); s.bind(("127.0.0.1", 0))'), /descriptor 3 is a socket/],
   ['a device', countAfter('d = os.open("/dev/ptmx", os.O_RDWR)'), /device \/dev\/ptmx/],
-  ['a file lock', countAfter('f = open("f", "w"); fcntl.flock(f, fcntl.LOCK_EX)'), /it holds a lock on .*\/f/],
-  ['a deleted file', countAfter('f = open("f", "w"); os.unlink("f")'), /\/f was deleted or replaced/],
+  [
+    'a Unix socket to its parent',
+    countAfter(`a, b = socket.socketpair()
+if os.fork():\n a.close()\n ${WAIT_FOR_STOP}\n os.wait(); os._exit(0)\nb.close()`),
+    /descriptor 3 is a socket over which its program might pass descriptors/,
+  ],
+  [
+    'descriptors that wait in a socket',
+    countAfter('a, b = socket.socketpair(); socket.send_fds(a, [b"x"], [0])'),
+    /descriptor 4 is a socket in which descriptors are waiting/,
+  ],
+  [
+    'a lease',
+    countAfter('f = open("f", "w"); fcntl.fcntl(f, fcntl.F_SETLEASE, fcntl.F_WRLCK)'),
+    /it holds a lease on /,
+  ],
+  [
+    'a locked file that an undumpable process has open',
+    countAfter(`if os.fork():\n f = open("f", "w"); libc.prctl(4, 0, 0, 0, 0); open("g", "w")
+ ${WAIT_FOR_STOP}\n os.wait(); os._exit(0)
+while not os.path.exists("g"): time.sleep(0.02)
+f = open("f", "w"); fcntl.lockf(f, fcntl.LOCK_EX)`),
+    /process \d+, which cannot be paused, has the locked file .*\/f open/,
+  ],
+  [
+    'a lock that only a mapping keeps',
+    countAfter(`with open("count.py") as f: fcntl.flock(f, fcntl.LOCK_SH); libc.mmap(0, 4096, 1, 2, f.fileno(), 0)`),
+    /it holds a lock on a file for which it has no descriptor/,
+  ],
+  [
+    'a deleted file that its parent can write',
+    countAfter(`f = open("f", "w"); os.unlink("f")\n${IN_CHILD}`),
+    /\/f was deleted, and process \d+ uses it too/,
+  ],
+  [
+    'a deleted file that it may not read',
+    `echo secret >f; chmod 600 f; exec 3>>f; rm f; exec ${AS_USER} python3 count.py`,
+    /\/f was deleted, and its user cannot read it/,
+    0,
+  ],
+  [
+    "an exclusive lock on another user's file",
+    countAfter('f = open("/etc/passwd"); fcntl.flock(f, fcntl.LOCK_EX)'),
+    /it has locked \/etc\/passwd, which is not its user's/,
+  ],
+  [
+    'a deleted file that has another name',
+    countAfter('f = open("f", "w"); os.link("f", "g"); os.unlink("f")'),
+    /\/f was deleted, but the file has another name/,
+  ],
   ['a file that it could not reopen', countAfter('f = open("f", "w"); os.chmod("f", 0)'), /could not be opened again/],
   ['a result file in /dev/shm', 'python3 count.py /dev/shm/plumpos-result', /it uses \/dev\/shm\/plumpos-result: /],
   ['flock in its script', countInScript('lock = lambda: fcntl.flock(f, 2)'), /it uses flock: /],
@@ -114,7 +173,13 @@ while not os.path.exists("started"): time.sleep(0.02)`;
 test.serial('ps --all --why lists ordinary processes with their reasons, and plain ps does not', async (t) => {
   using plain = await PlainProcess.start(rig, `${countAfter('s = socket.socket()')} >/dev/null`);
   using other = await PlainProcess.start(rig, 'python3 count.py >/dev/null', OTHER);
-  t.regex(await plumpos('ps --all --why'), new RegExp(`^${plain.pid} +here +cantmove: descriptor 3 is a socket `, 'm'));
+  t.regex(
+    await plumpos('ps --all --why'),
+    new RegExp(
+      `^${plain.pid} +here +cantmove: descriptor 3 is a socket .*\\n${plain.pid} .* start it with 'plumpos run' `,
+      'm',
+    ),
+  );
   t.regex(await plumpos('ps --all'), new RegExp(`^${plain.pid} +here +plain `, 'm'));
   t.notRegex(await plumpos('ps --all'), new RegExp(`^${other.pid} `, 'm'));
   t.is(await plumpos('ps --json'), '0 []\n');

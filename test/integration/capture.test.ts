@@ -123,6 +123,20 @@ test.serial('a captured process keeps its memory, threads, descriptors, signals,
   t.is(await plain.finish(), 'checked\n');
 });
 
+for (const [what, args] of Object.entries({
+  'its socket pairs': 'pairs',
+  'its timers': 'timers',
+  'its deleted files and shared memory': 'files',
+  'a lock for which other processes keep trying': 'locks posix',
+}))
+  test.serial(`a process keeps ${what} through a failed and a real capture`, async (t) => {
+    using plain = await PlainProcess.start(rig, `python3 ties.py ${args}`);
+    writeFileSync(rig.path('run/fault'), 'home.copy.done fail\n');
+    t.regex(await capture(rig, plain.pid), /a test wants this to fail/);
+    t.is(await capture(rig, plain.pid), 'captured');
+    t.is(await plain.finish(), 'checked\n');
+  });
+
 test.serial('the sleeps, waits and large writes of a process continue after a failed and a real capture', async (t) => {
   using plain = await PlainProcess.start(rig, await compileFixture(rig.path('work-here'), 'blocked'));
   writeFileSync(rig.path('run/fault'), 'home.copy.done fail\n');

@@ -135,7 +135,9 @@ cat /tmp/labelled`);
   t.is(code, 0, err);
   t.deepEqual(
     labelled(out, 'labelled'),
-    ['/tmp/built', '/tmp/newer'].map((tree) => `${tree} waits -R /usr/lib/plumpos /var/lib/plumpos /run/plumpos`),
+    ['/tmp/built', '/tmp/newer'].map(
+      (tree) => `${tree} waits -R /usr/lib/plumpos /var/lib/plumpos /run/plumpos /var/spool/plumpos`,
+    ),
   );
   t.regex(err, /not tested with SELinux/);
 });

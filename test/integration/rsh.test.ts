@@ -32,7 +32,7 @@ test.serial('rsh names what is wrong with its arguments', async (t) => {
     ['n1,n2 true', 2, /'n1,n2' is not the name of one member/],
     ['job- true', 2, /'job-' is not the name of one member/],
     ['job-nowhere true', 125, /nowhere/],
-    [`${member} plumpos rsh ${member} true`, 125, /a job cannot start another job on .*no_tree_spawn/s],
+    [`${member} plumpos rsh ${member} true`, 125, /this job cannot start another job on .*no_tree_spawn/s],
   ];
   for (const [args, expected, message] of refusals) {
     const [status, said] = await run(`plumpos rsh ${args}`);

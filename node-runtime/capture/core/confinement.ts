@@ -39,7 +39,6 @@ export function confinementReasons(process: Confinement, uid: number, copier?: n
   if (ownNamespaces.length > 0) reasons.push(`it has namespaces of its own (${ownNamespaces.join(', ')})`);
   else if (isChrooted) reasons.push('it runs in a chroot');
   if (!UNCONFINED.test(label)) reasons.push(`it is confined by a security module (${label})`);
-  if (threads.slice(1).some((status) => maskOf(status, 'SigPnd') !== 0n)) reasons.push('a thread has a pending signal');
   return [...new Set(reasons)];
 }
 

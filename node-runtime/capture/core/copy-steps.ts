@@ -5,8 +5,11 @@ import type { Mapping } from '../../model/mapping.ts';
 import { DescriptorSteps } from './descriptor-steps.ts';
 import type { DescriptorPlan } from './descriptors.ts';
 import { KERNEL_MAPPING } from './eligibility.ts';
+import type { FileSteps } from './file-steps.ts';
+import { lockSteps } from './locks.ts';
 import { OPEN, type ProcessFacts, type ProcessTree, writesThrough } from './process.ts';
 import { callsOf, littleEndian, type Step, step } from './step.ts';
+import { timerSteps } from './timers.ts';
 
 const MAP = { shared: 1, private: 2, fixed: 0x10, anonymous: 0x20, growsDown: 0x100, noReserve: 0x4000 } as const;
 /**
@@ -25,27 +28,34 @@ export function copySteps(tree: ProcessTree, plan: DescriptorPlan): Step[] {
     ...descriptors.fill(),
     ...tree.slice(1).map(({ parent, pid }) => step(`creating process ${pid}`, 'fork', parent, pid)),
     ...tree.flatMap((process) => [
-      ...memorySteps(process),
+      ...memorySteps(process, descriptors.files),
+      ...(process === tree.at(-1) ? descriptors.files.seal(process.pid) : []),
       ...oomSteps(process),
       ...descriptors.place(process),
       ...settingSteps(process),
       step(`restoring the threads of process ${process.pid}`, 'state', process.pid, process.handledSignals),
+      ...timerSteps(process),
     ]),
     ...plan.forwarded.map(({ descriptor }) => step('preparing the deputy', 'keep', descriptor.fd)),
+    ...lockSteps(tree, plan.locks),
+    ...descriptors.files.removeNames(),
   ];
 }
 
-function memorySteps({ pid, executable, mappings }: ProcessFacts): Step[] {
-  const steps = [step(`executing ${executable}`, 'exec', pid, executable, spareAddress(mappings))];
+function memorySteps({ pid, executable, mappings }: ProcessFacts, files: FileSteps): Step[] {
+  const code = mappings.find(({ name }) => name === executable);
+  const codeSlot = code && files.slotFor(code);
+  const program = codeSlot === undefined ? executable : `/proc/self/fd/${codeSlot}`;
+  const steps = [step(`executing ${executable}`, 'exec', pid, program, spareAddress(mappings))];
   const own = mappings.filter(({ name }) => !KERNEL_MAPPING.test(name));
-  const byFile = Map.groupBy(own, (mapping) => mapping.file && `${writesThrough(mapping)} ${mapping.name}`);
+  const byFile = Map.groupBy(own, (one) => one.file && `${writesThrough(one)} ${one.file} ${one.name}`);
   for (const group of byFile.values()) {
     const [first] = group as [Mapping];
-    const call = callsOf(pid, `mapping ${first.name}`);
-    if (first.file !== undefined)
-      steps.push(call('open', first.name, writesThrough(first) ? OPEN.readWrite : OPEN.read));
-    for (const mapping of group) steps.push(...mappingSteps(pid, mapping));
-    if (first.file !== undefined) steps.push(call('close', MAPPED_FD));
+    const [call, slot] = [callsOf(pid, `mapping ${first.name}`), files.slotFor(first)];
+    const isOpened = first.file !== undefined && slot === undefined;
+    if (isOpened) steps.push(call('open', first.name, writesThrough(first) ? OPEN.readWrite : OPEN.read));
+    for (const mapping of group) steps.push(...mappingSteps(pid, mapping, slot ?? MAPPED_FD));
+    if (isOpened) steps.push(call('close', MAPPED_FD));
   }
   return steps;
 }
@@ -67,7 +77,7 @@ function spareAddress(mappings: readonly Mapping[]): bigint {
   return spare;
 }
 
-function mappingSteps(pid: number, mapping: Mapping): Step[] {
+function mappingSteps(pid: number, mapping: Mapping, fd: number): Step[] {
   const { start, end, permissions, offset, file, name, flags } = mapping;
   const what = `mapping ${name || 'its memory'}`;
   const call = callsOf(pid, what);
@@ -80,7 +90,7 @@ function mappingSteps(pid: number, mapping: Mapping): Step[] {
     (permissions.endsWith('s') ? MAP.shared : MAP.private) |
     (flags.includes('gd') ? MAP.growsDown : 0) |
     (flags.includes('nr') ? MAP.noReserve : 0);
-  const source = file === undefined ? [kind | MAP.anonymous, -1, 0] : [kind, MAPPED_FD, offset];
+  const source = file === undefined ? [kind | MAP.anonymous, -1, 0] : [kind, fd, offset];
   return [
     call('mmap', start, end - start, protection, ...source),
     ...flags.flatMap((flag) => (ADVICE[flag] === undefined ? [] : call('madvise', start, end - start, ADVICE[flag]))),

@@ -1,9 +1,11 @@
 // Decides whether the state of a process tree can be copied into a job, and words the reasons if not.
+import { walReasons } from '../../host/core/eligibility.ts';
 import { closingWalkReason } from '../../job/core/directory-walk.ts';
 import type { Mapping } from '../../model/mapping.ts';
 import type { DescriptorPlan } from './descriptors.ts';
 import type { ProcessFacts, ProcessTree } from './process.ts';
-import { pathReason, type Surroundings } from './surroundings.ts';
+import { copiedFileOf, fileReason, pathReason, type Surroundings } from './surroundings.ts';
+import { timerReasons } from './timers.ts';
 
 /** The mappings that the kernel provides to every process. */
 export const KERNEL_MAPPING = /^\[(vdso|vvar\w*|vsyscall|uprobes)\]$/;
@@ -26,12 +28,20 @@ export function captureReasons(tree: ProcessTree, around: Surroundings, { refuse
   const reasons = tree.flatMap((process) =>
     [
       ...processReasons(process, tree),
-      ...[process.executable, process.cwd].flatMap((path) => pathReason(path, tree, around) ?? []),
+      ...ownPaths(process, around).flatMap((path) => pathReason(path, tree, around) ?? []),
+      ...walReasons(process.descriptors.map(({ target }) => target)),
       ...process.mappings.flatMap((mapping) => mappingReason(mapping, tree, around) ?? []),
       ...process.descriptors.flatMap((descriptor) => refused.get(descriptor) ?? []),
     ].map((reason) => (process === tree[0] ? reason : aboutDescendant(reason, process))),
   );
-  return [...new Set(reasons)];
+  const unused = around.files.filter(({ descriptors, mappings }) => descriptors.length + mappings.length === 0);
+  return [...new Set([...reasons, ...unused.flatMap((file) => fileReason(file, around) ?? [])])];
+}
+
+/** A program that has been replaced is judged by its mapping. */
+function ownPaths({ executable, cwd, mappings }: ProcessFacts, around: Surroundings): string[] {
+  const code = mappings.find(({ name }) => name === executable);
+  return code !== undefined && copiedFileOf(code, around) !== undefined ? [cwd] : [executable, cwd];
 }
 
 export function aboutDescendant(reason: string, { name, pid }: Pick<ProcessFacts, 'name' | 'pid'>): string {
@@ -48,7 +58,7 @@ function processReasons(process: ProcessFacts, [first]: ProcessTree): string[] {
     ...(process.group === first.group ? [] : ['it is in another process group']),
     ...(isSameUser ? [] : ['it has other groups than its parent']),
     ...(process.isRealTime ? ['it uses real-time scheduling'] : []),
-    ...(process.hasPosixTimers ? ['it has a POSIX timer'] : []),
+    ...timerReasons(process),
     ...(process.oomScoreAdj < 0 ? ['it is protected from the OOM killer'] : []),
     ...(process.exitSignal === SIGCHLD ? [] : ['its parent expects another signal than SIGCHLD']),
   ];
@@ -58,8 +68,11 @@ function mappingReason(mapping: Mapping, tree: ProcessTree, around: Surroundings
   const { name, file, flags } = mapping;
   if (KERNEL_MAPPING.test(name)) return undefined;
   if (mapping.hasProtectionKey) return 'it uses memory protection keys';
-  const ofPath = name.startsWith('/') ? pathReason(name, tree, around) : undefined;
-  const reason = ofPath ?? flags.map((flag) => REFUSED_FLAGS[flag]).find(Boolean);
+  if (name.startsWith('anon_inode:')) return `it maps ${name}`;
+  const copied = copiedFileOf(mapping, around);
+  const ofFlags = flags.map((flag) => REFUSED_FLAGS[flag]).find(Boolean);
+  if (copied !== undefined) return fileReason(copied, around) ?? ofFlags;
+  const reason = (name.startsWith('/') ? pathReason(name, tree, around) : undefined) ?? ofFlags;
   if (reason !== undefined || file === undefined) return reason;
   if (!name.startsWith('/')) return `shared memory (${name})`;
   const outsider = mapping.permissions.endsWith('s') ? around.outsiders?.get(file)?.pid : undefined;

@@ -1,6 +1,7 @@
 // Describes a process to be captured as its deputy would, and tells the later deputy what it needs to know.
 import type { Forwarded } from './descriptors.ts';
 import { accessMode, OPEN, type ProcessFacts } from './process.ts';
+import { addressesOf } from './sockets.ts';
 import { C_CONSTANTS } from '../../model/c-constants.ts';
 
 /** A terminal's size and its struct termios. */
@@ -47,6 +48,7 @@ function stdioText(forwarded: Forwarded | undefined): string {
 
 function extraText(forwarded: Forwarded): string {
   if (forwarded.as === 'file') return stdioText(forwarded);
+  if (forwarded.as === 'connection') return `socket:${addressesOf(forwarded.descriptor)}`;
   return accessMode(forwarded.descriptor) === OPEN.read ? 'in' : 'out';
 }
 

@@ -2,6 +2,7 @@
 import type { ProcessStat } from '../../base/process-stat.ts';
 import type { JobSpec, JobUser } from '../../model/job-spec.ts';
 import type { Mapping } from '../../model/mapping.ts';
+import { fieldOf } from './confinement.ts';
 
 /** One process of this boot. A pid alone may be reused. */
 export interface ProcessId {
@@ -11,7 +12,7 @@ export interface ProcessId {
 }
 
 /** `unexported` is anything on a file system that jobs do not see. It is not examined, because that could hang. */
-export type DescriptorKind =
+type DescriptorKind =
   | 'file'
   | 'directory'
   | 'pipe'
@@ -21,6 +22,20 @@ export type DescriptorKind =
   | 'device'
   | 'unexported'
   | 'other';
+
+/** A socket that can be carried has `addresses`, as in a job's specification. */
+export type SocketFacts = { readonly obstacle: string } | { readonly addresses: string; readonly isNamed: boolean };
+
+/** One entry of /proc/PID/timers. */
+export interface PosixTimer {
+  readonly id: number;
+  readonly clock: number;
+  /** The fields of its struct sigevent. */
+  readonly notify: number;
+  readonly signal: number;
+  readonly tid: number;
+  readonly value: bigint;
+}
 
 export interface Descriptor {
   readonly pid: number;
@@ -33,6 +48,10 @@ export interface Descriptor {
   readonly offset: bigint;
   /** The size of a regular file, and 0 for anything else. */
   readonly size: bigint;
+  /** The number of names that a regular file has, and its owner. */
+  readonly links: number;
+  readonly uid: number;
+  readonly socket?: SocketFacts;
   /** Descriptors that share an open file description have the same number here, in all processes of a tree. */
   readonly description: number;
   /** The text of /proc/PID/fdinfo/FD. */
@@ -49,7 +68,7 @@ export interface ProcessFacts extends ProcessStat {
   readonly limits: JobSpec['rlimits'];
   /** Bit n - 1 is set if signal n is caught or ignored. */
   readonly handledSignals: bigint;
-  readonly hasPosixTimers: boolean;
+  readonly timers: readonly PosixTimer[];
   readonly oomScoreAdj: number;
   readonly mappings: readonly Mapping[];
   readonly descriptors: readonly Descriptor[];
@@ -64,17 +83,33 @@ export const OPEN = {
   write: 1,
   readWrite: 2,
   accessMode: 3,
+  create: 0o100,
+  exclusive: 0o200,
   append: 0o2000,
   nonBlocking: 0o4000,
   async: 0o20000,
   direct: 0o40000,
+  noFollow: 0o400000,
   closeOnExec: 0o2000000,
   path: 0o10000000,
+  temporary: 0o20200000,
 } as const;
 
 export function accessMode({ flags }: Descriptor): number {
   return flags & OPEN.accessMode;
 }
+
+/** Tells apart the pipes and files that have the same name, as deleted ones can. */
+export function objectOf({ target, info }: Descriptor): string {
+  return `${fieldOf(info, 'ino')} ${target}`;
+}
+
+export function descriptorsOf(tree: ProcessTree): Descriptor[] {
+  return tree.flatMap(({ descriptors }) => descriptors);
+}
+
+/** The names of the files that exist only in memory. */
+export const MEMORY_FILE = /^\/(dev\/shm\/|dev\/zero |memfd:)|^\[anon_shmem:/;
 
 /** The kernel appends this to the path of a file that has been deleted. */
 export const DELETED = ' (deleted)';

@@ -27,16 +27,26 @@ const SYSTEM_CALLS = {
   mmap: 9,
   madvise: 28,
   dup2: 33,
+  socketpair: 53,
   fcntl: 72,
+  flock: 73,
   chdir: 80,
+  mkdir: 83,
+  rmdir: 84,
+  unlink: 87,
+  fchmod: 91,
   umask: 95,
   mlock: 149,
   setrlimit: 160,
   epoll_ctl: 233,
+  utimensat: 280,
+  timerfd_create: 283,
+  signalfd4: 289,
   eventfd2: 290,
   epoll_create1: 291,
   dup3: 292,
   pipe2: 293,
+  memfd_create: 319,
   close_range: 436,
 } as const;
 
@@ -44,6 +54,16 @@ const SYSTEM_CALLS = {
 export function callsOf(pid: number, what: string) {
   return (name: keyof typeof SYSTEM_CALLS, ...args: readonly Argument[]): Step =>
     step(`${what} (${name})`, 'call', pid, SYSTEM_CALLS[name], ...args);
+}
+
+/** A system call of the deputy, whose failure is ignored. It must be deferred with {@link later}. */
+export function deputyCall(pid: number, name: keyof typeof SYSTEM_CALLS, ...args: readonly Argument[]): Step {
+  return step(`preparing the deputy (${name})`, 'deputy', pid, SYSTEM_CALLS[name], ...args);
+}
+
+/** Defers a step until the hand-over, when the originals are gone and no copy runs yet. */
+export function later({ what, line }: Step): Step {
+  return { what, line: `later ${line}` };
 }
 
 /** Encodes unsigned integers of `bytes` bytes each, as the kernel reads them. */

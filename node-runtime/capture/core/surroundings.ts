@@ -1,7 +1,9 @@
 // What a capture needs to know about the machine around a process tree, and the rule for the paths that it uses.
 import { touchedMounts } from '../../job/core/home-mounts.ts';
 import type { UnfollowedMount } from '../../model/guest-ops.ts';
-import { DELETED, type ProcessTree } from './process.ts';
+import type { Mapping } from '../../model/mapping.ts';
+import { type CopiedFile, copyReason, keyOf } from './copied-files.ts';
+import { DELETED, type Descriptor, type ProcessTree } from './process.ts';
 
 export interface Surroundings {
   /** The file systems that jobs do not see. */
@@ -9,10 +11,17 @@ export interface Surroundings {
   /** The paths that the user could not open again with the access that the tree has. */
   readonly denied: ReadonlySet<string>;
   /**
-   * For a description, a pipe's name or a mapped file: the most independent process outside the tree that uses it too.
-   * It is undefined until the other processes have been read.
+   * For a description, the name of a pipe or socket, or a mapped or copied file: the most independent process outside the
+   * tree that uses it too. It is undefined until the other processes have been read.
    */
   readonly outsiders: ReadonlyMap<number | string, Outsider> | undefined;
+  readonly files: readonly CopiedFile[];
+  /** The tree's own directories in /dev/shm. */
+  readonly directories: readonly string[];
+  /** The other end of each Unix socket that still has one, once they have been read. */
+  readonly peers: ReadonlyMap<string, string> | undefined;
+  /** The functions that the tree's programs and libraries import. They are read only if it has a Unix socket. */
+  readonly calls: ReadonlySet<string>;
 }
 
 /** `waiting` is an ancestor that does nothing until the tree has exited. Any other process may act at any time. */
@@ -25,6 +34,15 @@ export interface Outsider {
 
 /** The devices that every job has. */
 export const JOB_DEVICES = /^\/dev\/(null|zero|full|random|urandom)$/;
+
+export function copiedFileOf(use: Descriptor | Mapping, { files }: Surroundings): CopiedFile | undefined {
+  return files.find(({ descriptors, mappings }) => ('fd' in use ? descriptors.includes(use) : mappings.includes(use)));
+}
+
+/** Returns the reason why a job cannot get a copy of this file, or undefined if it can. */
+export function fileReason(file: CopiedFile, { outsiders }: Surroundings): string | undefined {
+  return copyReason(file, outsiders?.get(keyOf(file))?.pid);
+}
 
 /** Returns the reason why a job could not use this path, or undefined if it could. */
 export function pathReason(path: string, tree: ProcessTree, { unexported, denied }: Surroundings): string | undefined {

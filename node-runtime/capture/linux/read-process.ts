@@ -7,6 +7,7 @@ import { readStat } from '../../linux/process-state.ts';
 import { readText } from '../../linux/read-text.ts';
 import { type Confinement, fieldOf, maskOf } from '../core/confinement.ts';
 import type { ProcessFacts } from '../core/process.ts';
+import { parseTimers } from '../core/timers.ts';
 import { numbersIn, ownerOfFile, readStrings } from './read-stat.ts';
 
 const NAMESPACES = ['user', 'mnt', 'pid', 'pid_for_children', 'net', 'ipc', 'uts', 'cgroup', 'time'];
@@ -60,7 +61,7 @@ export async function readProcess(stat: ProcessStat): Promise<Omit<ProcessFacts,
     umask: Number.parseInt(fieldOf(status, 'Umask') || '22', 8),
     limits: parseLimits(readText(`/proc/${pid}/limits`)),
     handledSignals: maskOf(status, 'SigCgt') | maskOf(status, 'SigIgn'),
-    hasPosixTimers: readText(`/proc/${pid}/timers`) !== '',
+    timers: parseTimers(readText(`/proc/${pid}/timers`)),
     oomScoreAdj: Number(readText(`/proc/${pid}/oom_score_adj`)),
     mappings: await readMappings(pid, 'smaps'),
   };

@@ -1,16 +1,20 @@
-// Reads and changes the paths at which CRIU recreates deleted open files ("ghost files") during a restore.
-import { bytesField, imageMessage } from './encode.ts';
+// Reads and changes how CRIU recreates deleted open files ("ghost files") during a restore.
+import { bytesField, imageMessage, varintField } from './encode.ts';
 import { imageEntries, imageHead } from './entries.ts';
 import { readFields } from './protobuf.ts';
 
 /** Field numbers of remap_file_path_entry, and the value of its type for a ghost file (remap-file-path.proto). */
 const ORIGINAL_ID = 1;
+const GHOST_ID = 2;
 const REMAP_TYPE = 3;
 const GHOST = 1n;
 /** Field numbers of file_entry (fdinfo.proto) and of reg_file_entry.name (regfile.proto). */
 const FILE_ID = 2;
 const REGULAR = 3;
 const NAME = 6;
+/** Field numbers of ghost_file_entry (ghost-file.proto), which follows the magic numbers and its length. */
+const [DEVICE, INODE] = [4, 5];
+const FIRST_ENTRY = 12;
 
 /** Returns the former paths (latin1) of the ghost files by file id, given remap-fpath.img and files.img. */
 export function ghostNames(remaps: Buffer, files: Buffer): Map<bigint, string> {
@@ -37,19 +41,45 @@ export function withNames(files: Buffer, names: ReadonlyMap<bigint, string>): Bu
     const name = names.get(fieldOf(entry, FILE_ID)?.value ?? -1n);
     const file = fieldOf(entry, REGULAR)?.bytes;
     if (name === undefined || file === undefined) return entry;
-    return withField(entry, REGULAR, withField(file, NAME, Buffer.from(name, 'latin1')));
+    return withField(
+      entry,
+      REGULAR,
+      bytesField(REGULAR, withField(file, NAME, bytesField(NAME, Buffer.from(name, 'latin1')))),
+    );
   });
   return Buffer.concat([imageHead(files), ...entries.flatMap(imageMessage)]);
+}
+
+/**
+ * CRIU compares a 64-bit inode number with a truncated one, so on homefs each descriptor and mapping of a deleted file
+ * gets a ghost of its own. This gives them one again.
+ * @param startOf returns the first bytes of a ghost's image
+ * @returns the new remap-fpath.img, and the ghosts that it no longer uses
+ */
+export function withMergedGhosts(remaps: Buffer, startOf: (id: bigint) => Buffer): { image: Buffer; unused: bigint[] } {
+  const [firstOfFile, unused] = [new Map<string, bigint>(), new Set<bigint>()];
+  const entries = imageEntries(remaps).map((entry) => {
+    const id = fieldOf(entry, GHOST_ID)?.value;
+    if (id === undefined || fieldOf(entry, REMAP_TYPE)?.value !== GHOST) return entry;
+    const start = startOf(id);
+    const ghost = start.subarray(FIRST_ENTRY, FIRST_ENTRY + start.readUInt32LE(FIRST_ENTRY - 4));
+    const file = `${fieldOf(ghost, DEVICE)?.value} ${fieldOf(ghost, INODE)?.value}`;
+    const first = firstOfFile.get(file) ?? id;
+    firstOfFile.set(file, first);
+    if (first !== id) unused.add(id);
+    return withField(entry, GHOST_ID, varintField(GHOST_ID, first));
+  });
+  return { image: Buffer.concat([imageHead(remaps), ...entries.flatMap(imageMessage)]), unused: [...unused] };
 }
 
 function fieldOf(message: Buffer, number: number) {
   return readFields(message).find((field) => field.number === number);
 }
 
-function withField(message: Buffer, number: number, bytes: Buffer): Buffer {
+function withField(message: Buffer, number: number, encoded: Buffer): Buffer {
   return Buffer.concat(
     readFields(message).map((field, index, all) =>
-      field.number === number ? bytesField(number, bytes) : message.subarray(all[index - 1]?.end ?? 0, field.end),
+      field.number === number ? encoded : message.subarray(all[index - 1]?.end ?? 0, field.end),
     ),
   );
 }

@@ -4,7 +4,7 @@ import { messageOf, PlumpError } from '../../base/errors.ts';
 import { retryUntil } from '../../base/poll-until.ts';
 import { settleBoth } from '../../base/settle-both.ts';
 import { addressOf, currentRef, type Job } from '../../job/core/job.ts';
-import { endOf, hasEnded } from '../../job/core/job-state.ts';
+import { endOf, hasEnded, originOf } from '../../job/core/job-state.ts';
 import { mathFlagsOf } from '../../model/cpu-rules.ts';
 import type { Reservation, Started } from '../../model/guest.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
@@ -98,7 +98,9 @@ class Start {
       this.#job.options.cpuBaseline === true ? baselineFeatures(candidate, members()) : candidate.cpuFlags;
     // The shim and CRIU are root, whom FUSE and NFS may lock out.
     const { stays, mounts } = this.#job.spec;
-    const local = self && (stays || !mounts.some(({ remote }) => remote));
+    // A captured process migrates at once, and only homefs passes locks on without a gap.
+    const needsServer = mounts.some(({ remote }) => remote) || originOf(this.#job) === 'capture';
+    const local = self && (stays || !needsServer);
     // Stale copies do not matter to a job that needs no file server.
     return life.chooseHost(this.#job, overlay, { local, isCleared: local, cpuFlags, xsave });
   }

@@ -11,6 +11,7 @@ import {
   MAX_EXTRAS,
   MAX_FORWARDED_PORTS,
   type Stdio,
+  SOCKET_ADDRESSES,
 } from '../../model/job-spec.ts';
 
 /** A request to run a program. It does not contain the caller's identity, which comes from the kernel. */
@@ -237,6 +238,8 @@ function extraOf(text: string): Extra {
   const fd = Number(number);
   if (!(fd > 2)) throw invalid(`extra '${text.slice(0, 40)}'`);
   if (kind === 'in' || kind === 'out' || kind === 'null' || kind === 'tty') return { fd, kind };
+  const socket = /^socket:(.*)$/.exec(kind)?.[1];
+  if (socket !== undefined && SOCKET_ADDRESSES.test(socket)) return { fd, kind: { socket } };
   const [, name, other] = /^(same|real):(\d{1,6})$/.exec(kind) ?? [];
   if (name === undefined) return { fd, kind: fileOf(kind) };
   return { fd, kind: name === 'same' ? { same: Number(other) } : { real: Number(other) } };

@@ -56,19 +56,18 @@ function taskReasons(task: TaskTraits, host: string): string[] {
     ...task.held.flatMap(({ target, hasLocalLock }) =>
       hasLocalLock === true ? [`its flock on ${target} would not hold on another member`] : [],
     ),
-    ...walDatabases(task.held.map(({ target }) => target)).map(
-      (file) => `the SQLite database ${file} is open in WAL mode`,
-    ),
+    ...walReasons(task.held.map(({ target }) => target)),
     ...task.refused,
   ];
 }
 
-/** Finds the SQLite databases in WAL mode among a task's open files, other than those in the job's own memory. */
-function walDatabases(files: readonly string[]): string[] {
+/** Names the SQLite databases in WAL mode among a task's open files, other than those in the job's own memory. */
+export function walReasons(files: readonly string[]): string[] {
   const indexed = files.flatMap((file) =>
     file.endsWith('-shm') && !file.startsWith('/dev/') ? file.slice(0, -4) : [],
   );
-  return [...new Set(indexed)].filter((database) => files.includes(`${database}-wal`));
+  const databases = [...new Set(indexed)].filter((database) => files.includes(`${database}-wal`));
+  return databases.map((file) => `the SQLite database ${file} is open in WAL mode`);
 }
 
 function resourceReason({ target, protocol, elsewhere, peer }: ResourceTraits): string[] {

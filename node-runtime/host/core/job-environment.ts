@@ -39,6 +39,7 @@ export function environmentRecords(spec: JobSpec): (readonly [key: string, value
 export function descriptorText(kind: Extra['kind'] | JobSpec['stdio'][number]): string {
   if (typeof kind === 'string') return kind;
   if ('real' in kind) return `real:${kind.real}`;
+  if ('socket' in kind) return `socket:${kind.socket}`;
   return 'same' in kind
     ? `same:${kind.same}`
     : `file:${kind.flags}:${kind.offset}:${expectedFile(kind.path, kind.inode)}`;

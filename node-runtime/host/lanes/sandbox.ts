@@ -1,6 +1,7 @@
 // Creates a guest's sandbox, either for a job that has arrived or ahead of time for the next job of a lane.
 import { mkdirSync, rmSync } from 'node:fs';
 import { settleBoth } from '../../base/settle-both.ts';
+import { routeConnections } from '../../job/linux/connection-routes.ts';
 import { type MountEntry, mountsAtLastChange, withoutJobMounts } from '../../linux/mount-table.ts';
 import { borrowsDescriptors } from '../core/host-rules.ts';
 import type { Guest } from '../guest.ts';
@@ -33,6 +34,7 @@ async function prepareLane(guest: Guest, hasNetwork: boolean): Promise<void> {
   guest.cgroup.make(guest.limits);
   if (hasNetwork) return;
   await guest.makeNetwork(guest.address, spec.ownResolver);
+  routeConnections(guest.names.namespace, spec);
   // Connect before the launch, so that a failure to connect means that the program never ran.
   await guest.connect();
 }

@@ -31,7 +31,7 @@ export async function outsidePeers(
   own: ReadonlySet<number>,
 ): Promise<ReadonlyMap<number, string>> {
   using namespace = openNamespace(namespaceFile);
-  const inside = parseUnixSockets(await namespace.run(list));
+  const inside = await namespace.run(listUnixSockets);
   const known = new Map(inside.map((socket) => [socket.inode, socket]));
   const outgoing = [...new Set(inodes)].flatMap((inode) => {
     const socket = known.get(inode);
@@ -39,10 +39,11 @@ export async function outsidePeers(
     return leadsOutside ? [{ inode, peer: socket?.peer ?? 0 }] : [];
   });
   if (outgoing.length === 0) return new Map();
-  const names = new Map([...inside, ...parseUnixSockets(await list())].map(({ inode, name }) => [inode, name]));
+  const names = new Map([...inside, ...(await listUnixSockets())].map(({ inode, name }) => [inode, name]));
   return new Map(outgoing.map(({ inode, peer }) => [inode, names.get(peer) ?? names.get(inode) ?? '']));
 }
 
-function list(): Promise<string> {
-  return runCommand('ss', ['-xnaH']);
+/** The sockets of the current network namespace. */
+export async function listUnixSockets(): Promise<UnixSocket[]> {
+  return parseUnixSockets(await runCommand('ss', ['-xnaH']));
 }

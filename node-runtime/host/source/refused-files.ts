@@ -1,5 +1,5 @@
 // Checks, with the rights of the job's user, that the files which a job holds can be opened again.
-import type { JobUser } from '../../model/job-spec.ts';
+import { GHOST_LIMIT_MB, type JobUser } from '../../model/job-spec.ts';
 import {
   type AccessContext,
   checkFileAccess,
@@ -7,7 +7,6 @@ import {
   SIZE,
   type WantedFile,
 } from '../../linux/access-check.ts';
-import { GHOST_LIMIT_MB } from '../../criu/criu-args.ts';
 import { type OpenResource, readOpenResources } from '../linux/open-resources.ts';
 import { pinFile } from '../linux/pinned-file.ts';
 import { mapTasks } from '../tasks/map-tasks.ts';

@@ -1,10 +1,13 @@
-// Chooses where a restore recreates a guest's deleted open files.
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+// Chooses where and how often a restore recreates a guest's deleted open files.
+import { closeSync, existsSync, openSync, readFileSync, readSync, rmSync, writeFileSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
-import { ghostNames, withNames } from '../../criu/wire/ghost-names.ts';
+import { ghostNames, withMergedGhosts, withNames } from '../../criu/wire/ghost-names.ts';
 import { isServed, JOB_PRIVATE_MOUNTS, mountOf } from '../../job/core/home-mounts.ts';
 import type { Guest } from '../guest.ts';
+
+/** Enough for the description of a ghost, which can hold the target of a symbolic link. */
+const GHOST_HEAD_BYTES = 8192;
 
 /**
  * CRIU recreates such a file under its old name for a moment, which may belong to another file by now, in a directory
@@ -14,6 +17,7 @@ export async function relocateGhosts(guest: Pick<Guest, 'paths' | 'spec' | 'ref'
   const { paths, spec, ref, record } = guest;
   const [remaps, files] = [`${paths.images}/remap-fpath.img`, `${paths.images}/files.img`];
   if (!existsSync(remaps) || readFileSync(remaps).length === 0) return;
+  mergeGhosts(paths.images, remaps);
   const image = readFileSync(files);
   const names = new Map<bigint, string>();
   for (const [id, name] of ghostNames(readFileSync(remaps), image)) {
@@ -23,6 +27,20 @@ export async function relocateGhosts(guest: Pick<Guest, 'paths' | 'spec' | 'ref'
     if (directory !== undefined) names.set(id, path.join(directory, `.plumpos-${ref.id}-${ref.generation}-${id}`));
   }
   if (names.size > 0) writeFileSync(files, withNames(image, names));
+}
+
+function mergeGhosts(images: string, remaps: string): void {
+  const fileOf = (id: bigint) => `${images}/ghost-file-${id.toString(16)}.img`;
+  const { image, unused } = withMergedGhosts(readFileSync(remaps), (id) => {
+    const [fd, start] = [openSync(fileOf(id), 'r'), Buffer.alloc(GHOST_HEAD_BYTES)];
+    try {
+      return start.subarray(0, readSync(fd, start));
+    } finally {
+      closeSync(fd);
+    }
+  });
+  writeFileSync(remaps, image);
+  for (const id of unused) rmSync(fileOf(id));
 }
 
 async function topmostWritable(root: string, mount: string, file: string, uid: number): Promise<string | undefined> {

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { messageOf, PlumpError } from '../../base/errors.ts';
 import { borrowsDescriptors, mayRunAway } from '../core/host-rules.ts';
 import type { Started } from '../../model/guest.ts';
-import type { JobSpec } from '../../model/job-spec.ts';
+import { connectionsOf, type JobSpec } from '../../model/job-spec.ts';
 import { findLaunchedInit } from './launched-init.ts';
 import type { Guest } from '../guest.ts';
 import { buildSandbox, fitsSandbox } from '../lanes/sandbox.ts';
@@ -56,7 +56,8 @@ async function launch(guest: Guest): Promise<Started | string> {
   const pid = outcome === 'started' ? Number(number) : answer === '' ? await findLaunchedInit(guest) : undefined;
   if (await mayHaveRun(guest, pid)) {
     // Root's jobs have the capabilities to reconfigure their network.
-    guest.mayLeaveLane = outcome === 'started' && spec.user.uid !== 0 && !borrowsDescriptors(spec);
+    const isOrdinary = spec.user.uid !== 0 && !borrowsDescriptors(spec) && connectionsOf(spec).length === 0;
+    guest.mayLeaveLane = outcome === 'started' && isOrdinary;
     return {};
   }
   if (outcome !== 'exec') return outcome === 'started' ? 'its sandbox was killed' : answer;

@@ -1,6 +1,7 @@
 // The target's `restore`, `lock` and `go` steps: restores a guest with CRIU, checks it and lets it run.
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { sleep } from '../../base/clock.ts';
+import { routeConnections } from '../../job/linux/connection-routes.ts';
 import { PlumpError } from '../../base/errors.ts';
 import { mayRunAway } from '../core/host-rules.ts';
 import { mountRecord, restoreExternals, restoreMounts, trialMounts } from '../core/job-mounts.ts';
@@ -81,6 +82,7 @@ async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promis
     await guest.criu.cancel();
     await guest.makeNetwork(guest.address, spec.ownResolver);
   }
+  routeConnections(names.namespace, spec);
   setWindowScaling(names.namespace, false);
   repairMounts(paths.images, spec);
   checkGuestImages(guest, spec);

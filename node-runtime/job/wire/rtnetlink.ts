@@ -35,14 +35,19 @@ const RT_SCOPE = { universe: 0, link: 253, host: 254, any: 255 } as const;
 const RTPROT_KERNEL = 2;
 const RTPROT_BOOT = 3;
 const RTNH_F_ONLINK = 4;
-const RT_TABLE_MAIN = 254;
-const RT_TABLE_LOCAL = 255;
-const FRA = { source: 2, inputName: 3, priority: 6, table: 15, uids: 20, protocol: 21 } as const;
+export const RT_TABLE_MAIN = 254;
+export const RT_TABLE_LOCAL = 255;
+const FRA = { destination: 1, source: 2, inputName: 3, priority: 6, table: 15, uids: 20, protocol: 21 } as const;
 const FR_ACT_TO_TBL = 1;
 /** All rules have one priority, because the kernel recognises a duplicate only then. It precedes the main table's. */
 const RULE_PRIORITY = 1000;
 /** The rules for users are among the machine's own, so their priority is one that other programs are unlikely to use. */
 const USER_RULE_PRIORITY = 2407;
+
+interface AddressSelector {
+  readonly from?: string;
+  readonly to?: string;
+}
 
 /** One end of a veth pair. */
 export interface VethEnd {
@@ -170,6 +175,38 @@ export function addUserRule(uid: number, table: number, source?: string): RouteR
 /** Deletes one of the rules of {@link addUserRule}. */
 export function deleteUserRule(): RouteRequest {
   return request("delete a user's rule", RTM_DELRULE, 0, ...userRule());
+}
+
+/** Routes the packets from one address, those to one, or all by a table. */
+export function addAddressRule(priority: number, table: number, selector: AddressSelector): RouteRequest {
+  return request(`add rule ${priority}`, RTM_NEWRULE, CREATE, ...addressRule(priority, table, selector));
+}
+
+export function deleteAddressRule(priority: number, table: number): RouteRequest {
+  return request(`delete rule ${priority}`, RTM_DELRULE, 0, ...addressRule(priority, table, {}));
+}
+
+function addressRule(priority: number, table: number, { from, to }: AddressSelector): Buffer[] {
+  return [
+    Buffer.from([
+      AF_INET,
+      to === undefined ? 0 : 32,
+      from === undefined ? 0 : 32,
+      0,
+      0,
+      0,
+      0,
+      FR_ACT_TO_TBL,
+      0,
+      0,
+      0,
+      0,
+    ]),
+    attribute(FRA.priority, u32(priority)),
+    attribute(FRA.table, u32(table)),
+    ...(from === undefined ? [] : [attribute(FRA.source, ipv4Bytes(from))]),
+    ...(to === undefined ? [] : [attribute(FRA.destination, ipv4Bytes(to))]),
+  ];
 }
 
 function request(what: string, type: number, flags: number, ...parts: Buffer[]): RouteRequest {

@@ -64,14 +64,34 @@ static long take_signal(struct task *task, uint64_t wanted)
 	return task_call(task, SYS_rt_sigtimedwait, set, task->space->scratch, zero, sizeof wanted);
 }
 
+static int has_own_signal(const struct task *task, uint64_t wanted)
+{
+	siginfo_t info;
+	for (uint64_t index = 0; task_peek_signal(task, QUEUE_OF_THREAD, index, &info); index++)
+		if (wanted & bit_of(info.si_signo))
+			return 1;
+	return 0;
+}
+
 /* Only a process itself may queue a signal in the name of another sender. A flood of signals must not hold it up. */
 static void move_signals(struct process *process, uint64_t wanted)
 {
 	struct task *from = process->originals, *to = process->copies;
-	long number;
-	for (int count = 0; count < MAX_MOVED_SIGNALS && (number = take_signal(from, wanted)) > 0; count++) {
-		scratch_copy(from, to, sizeof(siginfo_t));
-		task_call(to, SYS_rt_sigqueueinfo, (uint64_t)process->pid, (uint64_t)number, to->space->scratch);
+	siginfo_t info;
+	for (int count = 0; count < MAX_MOVED_SIGNALS; count++) {
+		/* The kernel hands out the thread's own signals first. */
+		int is_for_thread = has_own_signal(from, wanted);
+		long number = take_signal(from, wanted);
+		if (number <= 0)
+			return;
+		space_read(from->space, from->space->scratch, &info, sizeof info);
+		if (info.si_code == SI_TIMER) /* the copy's timer has expired too */
+			continue;
+		scratch_copy(from, to, sizeof info);
+		if (is_for_thread)
+			task_call(to, SYS_rt_tgsigqueueinfo, process->pid, process->pid, number, to->space->scratch);
+		else
+			task_call(to, SYS_rt_sigqueueinfo, process->pid, number, to->space->scratch);
 	}
 }
 
@@ -134,6 +154,11 @@ void hand_over(const char *deputy, char *const *args, const char *variable, cons
 	end_descendants(first);
 	space_write(first->space, first->space->scratch, name, strlen(name) + 1);
 	task_call(first, SYS_prctl, PR_SET_NAME, first->space->scratch);
+}
+
+void hand_over_release(void)
+{
+	struct task *first = processes[0].originals;
 	scratch_unmap(first);
 	for (size_t i = process_count; i > 0; i--)
 		release_copy(&processes[i - 1]);

@@ -20,6 +20,10 @@ extern size_t process_count;
 /* Fails if no such process is frozen. */
 struct process *process_with(uint64_t pid);
 
+/* These duplicate a descriptor of an original, and one of the first copy. */
+int original_descriptor(const struct process *process, int fd);
+int copy_descriptor(int fd);
+
 /* freeze.c: stops a process and its descendants. They must belong to `uid`, and the first must have this start time. */
 void freeze_tree(pid_t pid, uint64_t start, uid_t uid);
 
@@ -41,6 +45,33 @@ void state_copy_pipe(struct process *process, int from, int to);
 /* state.c: copies the threads and all remaining state. Bit n-1 of `handled` is set if signal n has an action. */
 void state_copy(struct process *process, uint64_t handled);
 
+/* files.c: writes the contents of the file `source`, which must have this identity, to the copy's descriptor `to`. */
+void files_fill(struct process *process, const char *source, uint64_t device, uint64_t inode, int to);
+
+/* sockets.c: writes what the original's socket `from` has not read yet to the socket `to` of the first copy. */
+void sockets_copy_queue(struct process *process, int from, int to);
+
+/* sockets.c: gives the socket `to` of the first copy the options of `from`, and shuts it down if that one is. */
+void sockets_copy_state(struct process *process, int from, int to);
+
+/* A POSIX timer, with the fields of its struct sigevent. */
+struct timer {
+	int id, clock, notify, signal, tid;
+	uint64_t value;
+};
+
+/* timers.c: creates and arms the timer in the copy, whose threads must exist. Timers must come in ascending order. */
+void timers_copy(struct process *process, const struct timer *timer);
+
+/* timers.c: sets the timerfd `to` of the first copy like the original's `from`. */
+void timers_copy_descriptor(struct process *process, int from, int to);
+
+/* gate.c: makes other processes wait when they open this descriptor's file. `server` is the copy's file server, or 0. */
+void gate_close(struct process *process, int fd, pid_t server);
+
+/* gate.c: stops the threads of another process, as far as they can be stopped now. */
+void gate_pause(pid_t pid, uint64_t start);
+
 /* settings.c: both need the scratch areas, and refuse what a job cannot have. */
 void settings_copy_process(struct task *from, struct task *to);
 void settings_copy_thread(const struct process *process, struct task *from, struct task *to);
@@ -48,7 +79,11 @@ void settings_copy_thread(const struct process *process, struct task *from, stru
 /* hand-over.c: notes a descriptor of the first original that the deputy needs. */
 void hand_over_keep(int fd);
 
-/* hand-over.c: turns the first original into the deputy, kills the others and lets the copies run. */
+/*
+ * hand-over.c: turns the first original into the deputy and kills the others. The deputy and the copies then have their
+ * scratch areas, and stay stopped until `hand_over_release`.
+ */
 void hand_over(const char *deputy, char *const *args, const char *variable, const char *name);
+void hand_over_release(void);
 
 #endif

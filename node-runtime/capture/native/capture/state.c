@@ -19,7 +19,6 @@
 #include <unistd.h>
 
 #include "native/io.h"
-#include "native/tracing/tracee.h"
 #include "process.h"
 
 enum { SIGACTION_BYTES = 32, NAME_BYTES = 16, MAX_XSTATE_BYTES = 32 * 1024 };
@@ -53,9 +52,7 @@ void state_fork(struct process *parent, struct process *child)
 /* tee(2) leaves the data in the original's pipe, in case that resumes. */
 void state_copy_pipe(struct process *process, int from, int to)
 {
-	int source = (int)must(tracee_descriptor(process->pid, from), "pidfd_getfd");
-	int target = (int)must(tracee_descriptor(processes[0].copies[0].tid, to), "pidfd_getfd");
-	int length = 0;
+	int source = original_descriptor(process, from), target = copy_descriptor(to), length = 0;
 	errno = ENOSPC;
 	if (fcntl(target, F_SETPIPE_SZ, fcntl(source, F_GETPIPE_SZ)) < 0 || ioctl(source, FIONREAD, &length) < 0 ||
 	    (length > 0 && tee(source, target, INT_MAX, SPLICE_F_NONBLOCK) != length))
@@ -125,6 +122,18 @@ static void copy_registrations(struct task *from, struct task *to)
 	must(task_call(to, SYS_prctl, PR_SET_NAME, to->space->scratch), "PR_SET_NAME");
 }
 
+/* The hand-over's exec ends all threads but the first, so their signals cannot wait for it. Timers raise their own. */
+static void copy_pending_signals(pid_t pid, const struct task *from, struct task *to)
+{
+	siginfo_t info;
+	for (uint64_t index = 0; task_peek_signal(from, QUEUE_OF_THREAD, index, &info); index++) {
+		if (info.si_code == SI_TIMER)
+			continue;
+		space_write(to->space, to->space->scratch, &info, sizeof info);
+		must(task_call(to, SYS_rt_tgsigqueueinfo, pid, from->tid, info.si_signo, to->space->scratch), "a pending signal");
+	}
+}
+
 /* A thread that has lowered its own priority keeps it low. */
 static void copy_priorities(pid_t from, pid_t to)
 {
@@ -164,6 +173,8 @@ void state_copy(struct process *process, uint64_t handled)
 		copy_registrations(&from[i], &to[i]);
 		settings_copy_thread(process, &from[i], &to[i]);
 		copy_priorities(from[i].tid, to[i].tid);
+		if (i > 0)
+			copy_pending_signals(process->pid, &from[i], &to[i]);
 	}
 	scratch_unmap(from);
 	scratch_unmap(to);

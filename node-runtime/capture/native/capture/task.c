@@ -221,6 +221,15 @@ struct rseq_registration rseq_of(const struct task *task)
 	return rseq;
 }
 
+int task_peek_signal(const struct task *task, enum signal_queue queue, uint64_t index, siginfo_t *info)
+{
+	struct {
+		uint64_t offset;
+		uint32_t flags, count;
+	} range = { index, queue, 1 };
+	return ptrace(PTRACE_PEEKSIGINFO, task->tid, &range, info) == 1;
+}
+
 uint64_t read_stat(pid_t pid, enum stat_field field)
 {
 	char *text = proc_read(pid, "stat");

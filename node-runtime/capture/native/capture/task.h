@@ -2,6 +2,7 @@
 #ifndef CAPTURE_TASK_H
 #define CAPTURE_TASK_H
 
+#include <signal.h>
 #include <stdint.h>
 #include <sys/types.h>
 #include <sys/user.h>
@@ -59,6 +60,10 @@ void task_load(struct task *task, pid_t tid, struct space *space);
 int task_store(const struct task *task);
 
 struct rseq_registration rseq_of(const struct task *task);
+
+/* Reads a pending signal of the thread itself or of its whole process, and leaves it there. Returns 0 after the last. */
+enum signal_queue { QUEUE_OF_THREAD, QUEUE_OF_PROCESS };
+int task_peek_signal(const struct task *task, enum signal_queue queue, uint64_t index, siginfo_t *info);
 
 /* Opens the address space of a process, again after an exec. */
 void space_open(struct space *space, pid_t pid, int is_original);

@@ -220,6 +220,21 @@ int holders_set(struct node *node, const struct fuse_lk_in *in, uint32_t job)
 	return result;
 }
 
+/* The pid of the host's process that has this lock, or 0. Any other holder's pid would mean nothing on the host. */
+static uint32_t pid_with(const struct node *node, const struct holder *except, const struct fuse_file_lock *lock)
+{
+	LIST_EACH (link, &node->lock_holders) {
+		const struct holder *holder = LIST_ITEM(link, struct holder, link);
+		LIST_EACH (each, &holder->ranges) {
+			const struct fuse_file_lock *held = &LIST_ITEM(each, struct range, link)->lock;
+			if (holder != except && holder->kind == HOLDS_RANGES && held->type == lock->type &&
+			    held->start <= lock->end && held->end >= lock->start)
+				return holder->pid;
+		}
+	}
+	return 0;
+}
+
 int holders_test(struct node *node, const struct fuse_lk_in *in, struct fuse_file_lock *conflict)
 {
 	struct holder *holder = find(node, HOLDS_RANGES, in->owner);
@@ -237,9 +252,9 @@ int holders_test(struct node *node, const struct fuse_lk_in *in, struct fuse_fil
 		return -errno;
 	int result = checked(fcntl(fd, F_OFD_GETLK, &range));
 	close(fd);
-	/* The holder's pid means nothing on the host. */
 	uint64_t end = range.l_len == 0 ? INT64_MAX : (uint64_t)range.l_start + (uint64_t)range.l_len - 1;
 	*conflict = (struct fuse_file_lock){ (uint64_t)range.l_start, end, (uint32_t)range.l_type, 0 };
+	conflict->pid = pid_with(node, holder, conflict);
 	return result;
 }
 

@@ -1,6 +1,7 @@
 // What a home needs from the place where its checkpoints are stored. checkpoint/checkpoint-files.ts implements it.
 import type { Job } from '../../../job/core/job.ts';
 import type { DumpRecord, GuestRef, ImageTarget } from '../../../model/guest.ts';
+import { connectionsOf } from '../../../model/job-spec.ts';
 import type { FileState } from '../user-files.ts';
 
 /** A file that the job had open or mapped. */
@@ -134,6 +135,7 @@ export function canRewind({ options }: Pick<Job, 'options'>): boolean {
 
 /** The reason why `plumpos resume` cannot continue such a job, if any. A new deputy has only its own stdio to offer. */
 export function resumeBlocker({ extras = [] }: Job['spec']): string | undefined {
+  if (connectionsOf({ extras }).length > 0) return 'it has connections that only its deputy holds';
   const pipe = extras.find(({ kind }) => kind === 'in' || kind === 'out');
   return pipe && `its descriptor ${pipe.fd} is a pipe to the command that started it`;
 }

@@ -8,7 +8,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "native/stream.h"
+#include "native/tunnel.h"
 #include "extras.h"
 #include "signals.h"
 
@@ -59,8 +59,10 @@ int captured_adopt(const char *text, struct job *job, struct local *local)
 			kinds[fd] = letter == 't' ? KIND_TTY : letter == 'f' ? KIND_FILE : letter == 's' ? KIND_SAME : KIND_PIPE;
 			continue;
 		}
-		if (fd < unused || extras_add((int)fd, letter == 'f') < 0)
+		if (fd < unused || (letter != 'c' && extras_add((int)fd, letter == 'f') < 0))
 			return -1;
+		if (letter == 'c')
+			tunnel_adopt((int)fd);
 		syscall(SYS_close_range, unused, fd - 1, 0);
 		unused = fd + 1;
 	}

@@ -4,6 +4,7 @@
 
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <unistd.h>
 
 #include "native/channel-table.h"
@@ -250,7 +251,9 @@ static void open_local(const struct job *job)
 
 static int final_wait_status(void)
 {
-	if (outputs_have_lost_program())
+	if (tunnel_has_lost_descriptors())
+		fprintf(stderr, "plumpos: descriptors were sent over a socket of the job, and could not be delivered\n");
+	if (outputs_have_lost_program() || tunnel_has_lost_descriptors())
 		return GIVEN_UP << 8;
 	return wait_status == 0 && outputs_are_incomplete() ? FAILED : wait_status;
 }

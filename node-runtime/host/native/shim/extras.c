@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "native/records.h"
+#include "connections.h"
 #include "fds.h"
 #include "listeners.h"
 
@@ -15,16 +16,30 @@
 static int child[MAX_EXTRAS];
 /* Our end of each pipe and each file, which is one for each channel from CHANNEL_EXTRA on. */
 static int kept[MAX_EXTRAS], kept_count;
-static int listeners[MAX_LISTENERS], listener_count;
+/* Our ends of the connections, and the listeners. */
+static int services[MAX_LISTENERS], service_count;
+
+int extras_connect(const struct spec *spec)
+{
+	int ends[2];
+	for (size_t i = 0; i < spec->extra_count; i++) {
+		if (strncmp(spec->extras[i].kind, "socket:", 7) != 0)
+			continue;
+		if (connection_create(spec->extras[i].kind + 7, ends) < 0 || (child[i] = move_to_high_fd(ends[0])) < 0 ||
+		    (services[service_count++] = move_to_high_fd(ends[1])) < 0)
+			return -1;
+	}
+	return 0;
+}
 
 /* A port can be taken only if the job uses the machine's own network, where the service itself has it. */
 void extras_listen(const struct spec *spec)
 {
-	for (size_t i = 0; i < spec->port_count; i++) {
+	for (size_t i = 0; i < spec->port_count && service_count < MAX_LISTENERS; i++) {
 		int is_needed = spec->netns != NULL || spec->ports[i] == PORT_SSH_AGENT;
 		int fd = is_needed ? move_to_high_fd(listener_create(spec->ports[i])) : -1;
 		if (fd >= 0)
-			listeners[listener_count++] = fd;
+			services[service_count++] = fd;
 	}
 }
 
@@ -58,7 +73,7 @@ static int open_extra(const struct spec *spec, const struct stdio *stdio, size_t
 		return kept[kept_count++] = stdio_open_file(kind + 5);
 	if (strncmp(kind, "same:", 5) == 0)
 		return find_original(spec, stdio, i, read_number(kind + 5, INT32_MAX));
-	return spec->extras[i].borrowed;
+	return strncmp(kind, "socket:", 7) == 0 ? child[i] : spec->extras[i].borrowed;
 }
 
 int extras_open(const struct spec *spec, const struct stdio *stdio)
@@ -93,8 +108,8 @@ int extras_install_in_init(void)
 	for (int i = 0; i < kept_count; i++)
 		if (dup2(kept[i], FD_EXTRA + i) < 0)
 			return -1;
-	for (int i = 0; i < listener_count; i++)
-		if (dup2(listeners[i], FD_SERVICE + i) < 0)
+	for (int i = 0; i < service_count; i++)
+		if (dup2(services[i], FD_SERVICE + i) < 0)
 			return -1;
 	return 0;
 }

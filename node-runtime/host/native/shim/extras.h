@@ -4,6 +4,9 @@
 
 #include "program.h"
 
+/* Creates the connections that extra= requests, before the listeners. Returns -1 with errno on failure. */
+int extras_connect(const struct spec *spec);
+
 /* Creates the listeners that forward= requests. They must exist before the program starts. */
 void extras_listen(const struct spec *spec);
 

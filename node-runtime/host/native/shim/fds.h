@@ -13,7 +13,7 @@ enum {
 	FD_SLAVE,      /* never read: keeps the terminal from hanging up between programs */
 	FD_FILE,       /* plus 0, 1 or 2: the program's regular files, kept for their offsets */
 	FD_EXTRA = FD_FILE + 3, /* one for each channel from CHANNEL_EXTRA on, without gaps: a pipe or a file */
-	FD_SERVICE = FD_EXTRA + MAX_EXTRAS, /* the listeners for home's services, without gaps */
+	FD_SERVICE = FD_EXTRA + MAX_EXTRAS, /* the tunnel's connections and listeners, without gaps */
 	FD_FREE = FD_SERVICE + MAX_LISTENERS,
 };
 

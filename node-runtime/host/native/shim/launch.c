@@ -147,6 +147,8 @@ _Noreturn void launch_when_asked(struct spec *spec)
 		sandbox_refresh();
 	if (CPU_COUNT(&spec->cpus) > 0 && sched_setaffinity(0, sizeof spec->cpus, &spec->cpus) < 0)
 		fail("CPUs");
+	if (extras_connect(spec) < 0)
+		fail("connections");
 	extras_listen(spec);
 	open_as_user(spec, &stdio);
 	int listener = listen_for_stream(spec);

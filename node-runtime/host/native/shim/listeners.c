@@ -69,7 +69,12 @@ void listeners_open(void)
 		struct sockaddr_in at = { 0 };
 		if (getsockname(fd, (struct sockaddr *)&at, &(socklen_t){ sizeof at }) < 0)
 			break;
-		add(fd, at.sin_family == AF_INET ? ntohs(at.sin_port) : PORT_SSH_AGENT);
+		int is_listener = 0;
+		getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &is_listener, &(socklen_t){ sizeof is_listener });
+		if (is_listener)
+			add(fd, at.sin_family == AF_INET ? ntohs(at.sin_port) : PORT_SSH_AGENT);
+		else
+			tunnel_adopt(fd);
 	}
 	tunnel_open((struct tunnel_end){ .out = &sources[CHANNEL_TUNNEL_OUT], .in = &sinks[CHANNEL_TUNNEL_IN],
 	                                 .listen = getenv(OWN_NETWORK) == NULL ? NULL : listen_on });

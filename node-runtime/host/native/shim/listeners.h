@@ -13,7 +13,7 @@ enum { MAX_LISTENERS = MAX_FORWARDED_PORTS + 1 };
 /* Listens on a port of 127.0.0.1, or on the socket for PORT_SSH_AGENT. Returns the socket, or -1 with errno. */
 int listener_create(unsigned port);
 
-/* Takes over the listeners that were created before the program started, and opens the tunnel. */
+/* Takes over the listeners and connections that were created before the program started, and opens the tunnel. */
 void listeners_open(void);
 
 /* listeners_poll fills in up to MAX_LISTENERS entries and returns their count. listeners_accept acts on the results. */

@@ -1,0 +1,51 @@
+// The file locks of a captured tree, and the steps that pass them to the copies.
+import type { Descriptor, ProcessTree } from './process.ts';
+import { callsOf, deputyCall, later, littleEndian, type Step } from './step.ts';
+
+/** One `lock:` line of a descriptor's fdinfo. */
+export interface Lock {
+  readonly descriptor: Descriptor;
+  /** A POSIX lock belongs to the process. A FLOCK or OFDLCK belongs to the open file description. */
+  readonly kind: string;
+  readonly isWrite: boolean;
+  readonly start: bigint;
+  /** 0 stands for all bytes from the start on. */
+  readonly length: bigint;
+}
+
+const LOCK_LINE = /^lock:\s+\d+: (\S+)\s+\S+\s+(\S+) \S+ \S+ (\d+) (\d+|EOF)$/gm;
+const FCNTL_COMMANDS: Readonly<Record<string, number>> = { POSIX: 6, OFDLCK: 37 };
+const FLOCK = { shared: 1, exclusive: 2, withoutWaiting: 4 } as const;
+
+export function locksOf(descriptor: Descriptor): Lock[] {
+  return [...descriptor.info.matchAll(LOCK_LINE)].map(([, kind = '', mode, start = '0', end = 'EOF']) => ({
+    descriptor,
+    kind,
+    isWrite: mode === 'WRITE',
+    start: BigInt(start),
+    length: end === 'EOF' ? 0n : BigInt(end) - BigInt(start) + 1n,
+  }));
+}
+
+export function isLease({ kind }: Lock): boolean {
+  return kind !== 'FLOCK' && FCNTL_COMMANDS[kind] === undefined;
+}
+
+/**
+ * The copies take shared locks beside the originals. They take the exclusive ones once the deputy has closed its
+ * descriptors, and the other originals are dead. Duplicates show the same lock, and taking it again changes nothing.
+ */
+export function lockSteps([first]: ProcessTree, locks: readonly Lock[]): Step[] {
+  const [shared, exclusive] = [locks.filter(({ isWrite }) => !isWrite), locks.filter(({ isWrite }) => isWrite)];
+  const own = new Set(exclusive.flatMap(({ descriptor: { pid, fd } }) => (pid === first.pid ? fd : [])));
+  const closing = [...own].map((fd) => deputyCall(first.pid, 'close', fd));
+  return [...shared.map(takeStep), ...[...closing, ...exclusive.map(takeStep)].map(later)];
+}
+
+function takeStep({ descriptor: { pid, fd, target }, kind, isWrite, start, length }: Lock): Step {
+  const call = callsOf(pid, `locking ${target}`);
+  const command = FCNTL_COMMANDS[kind];
+  return command === undefined
+    ? call('flock', fd, (isWrite ? FLOCK.exclusive : FLOCK.shared) | FLOCK.withoutWaiting)
+    : call('fcntl', fd, command, littleEndian(8, Number(isWrite), start, length, 0));
+}

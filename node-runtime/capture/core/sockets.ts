@@ -1,0 +1,48 @@
+// Decides what becomes of a captured process's sockets. See "Sockets" in docs/internals/migration.md.
+import { type Descriptor, descriptorsOf, OPEN, type ProcessTree } from './process.ts';
+import type { Surroundings } from './surroundings.ts';
+
+/** A `pair` is created anew, because the tree has all of it. A `connection` stays with the deputy, which forwards it. */
+export type SocketFate = 'pair' | 'connection' | { readonly reason: string };
+
+/** Stands for all functions among the calls of a program whose imports are unknown. */
+export const ANY_CALL = '*';
+const PASSING_CALLS = ['sendmsg', 'recvmsg', 'sendmmsg', 'recvmmsg', ANY_CALL];
+const NAMING_CALLS = ['getsockname', 'getpeername'];
+
+export function socketFate(descriptor: Descriptor, tree: ProcessTree, around: Surroundings): SocketFate {
+  const { fd, target, flags, socket = { obstacle: 'that cannot be examined' } } = descriptor;
+  const refused = (text: string) => ({ reason: `descriptor ${fd} is a socket ${text}` });
+  const outsider = around.outsiders?.get(target);
+  if ('obstacle' in socket) return refused(socket.obstacle);
+  if ((flags & OPEN.async) !== 0) return refused('with signal-driven I/O');
+  if (outsider !== undefined) return refused(`that is shared with process ${outsider.pid}`);
+  if (socket.addresses !== 'unix')
+    return hasOtherEnd(socket.addresses, tree)
+      ? refused('whose TCP connection ends in its own process tree')
+      : 'connection';
+  // Until the peers have been read, any unnamed socket may be part of a pair.
+  const isPair = !around.peers?.has(target) || peerOf(descriptor, tree, around) !== undefined;
+  if (!socket.isNamed && isPair) return 'pair';
+  const canCall = (names: readonly string[]) => names.some((name) => around.calls.has(name));
+  if (canCall(PASSING_CALLS)) return refused('over which its program might pass descriptors');
+  return socket.isNamed && canCall(NAMING_CALLS)
+    ? refused('whose Unix address its program might ask for')
+    : 'connection';
+}
+
+/** The other end of a Unix socket, if the tree has it. */
+export function peerOf({ target }: Descriptor, tree: ProcessTree, { peers }: Surroundings): Descriptor | undefined {
+  const peer = peers?.get(target);
+  return peer === undefined ? undefined : descriptorsOf(tree).find((other) => other.target === peer);
+}
+
+export function addressesOf({ socket }: Descriptor): string | undefined {
+  return socket !== undefined && 'addresses' in socket ? socket.addresses : undefined;
+}
+
+function hasOtherEnd(addresses: string, tree: ProcessTree): boolean {
+  const plain = (text: string | undefined) => text?.replaceAll('::ffff:', '');
+  const reversed = plain(addresses.replace(/^(\S+ \S+) (.*)$/, '$2 $1'));
+  return descriptorsOf(tree).some((other) => plain(addressesOf(other)) === reversed);
+}

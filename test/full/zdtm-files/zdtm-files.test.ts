@@ -1,0 +1,9 @@
+// CRIU's zdtm tests of deleted files, locks, socket pairs and timers pass after a capture and a migration.
+import { testZdtm } from '../../helpers/zdtm-tests.ts';
+
+const MOVED = `child_subreaper_existing_child dumpable01 fd fifo-ghost file_attr file_locks00 file_locks05 link10
+  opath_file posix_timers pthread_timers pthread_timers_h signalfd00 sockets02 sockets_spair stopped01 stopped02 stopped12 time timerfd umask00
+  unlink_fifo unlink_fifo_wronly unlink_fstat00 unlink_fstat01 unlink_fstat01+ unlink_fstat02
+  unlink_mmap00 unlink_mmap01 unlink_mmap02 write_read01 write_read10`.split(/\s+/);
+
+testZdtm(MOVED);
