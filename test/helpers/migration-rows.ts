@@ -122,6 +122,13 @@ const OTHERS: readonly MigrationRow[] = [
     test: KINDS,
   },
   {
+    what: 'an unnamed pipe that is open in both directions',
+    moves: 'no',
+    how: 'a FIFO moves',
+    openMosix: '',
+    test: `${REASON_TEST} a two-way pipe`,
+  },
+  {
     what: 'stdin, stdout, stderr: pipes and files at home',
     moves: 'yes',
     how: 'no data is lost or repeated',

@@ -64,6 +64,11 @@ for (const [name, [argv, reason]] of Object.entries(HELD))
     t.deepEqual(await reasonsOf(held.pid), [`${reason} (holders, pid ${held.pid})`]);
   });
 
+test('the cantmove reason for a program with a two-way pipe', async (t) => {
+  using held = await holding(['/bin/bash', '-c', 'exec 7<> <(:); wait; echo ready $$; read -u 7']);
+  t.deepEqual(await reasonsOf(held.pid), [`an unnamed pipe that is open in both directions (bash, pid ${held.pid})`]);
+});
+
 test('the cantmove reason for a program with a deleted directory', async (t) => {
   using held = await holding(['homeless', own('gone')], alice);
   t.deepEqual(await reasonsOf(held.pid), [`its directory ${own('gone')} was deleted (holders, pid ${held.pid})`]);

@@ -1,5 +1,6 @@
 // Plans the steps that give the copies their descriptors. The first copy makes every open file description at a number
 // above all used ones, its *slot*. The other copies inherit the slots, and each finally duplicates those that it needs.
+import { SHARED_MEMORY } from './copied-files.ts';
 import type { DescriptorPlan, Origin } from './descriptors.ts';
 import { FileSteps } from './file-steps.ts';
 import { kernelObjectSteps, watchSteps } from './kernel-objects.ts';
@@ -9,6 +10,7 @@ import { callsOf, littleEndian, type Step, step } from './step.ts';
 const F_SETFL = 4;
 const SEEK_SET = 0;
 const [AF_UNIX, SOCK_STREAM] = [1, 1];
+const FIFO_MODE = 0o10600;
 const LAST_FD = 2 ** 32 - 1;
 /** While nothing else is open, the kernel gives a new descriptor the number 0, and the ends of a pipe 0 and 1. */
 const NEW = 0;
@@ -52,7 +54,7 @@ export class DescriptorSteps {
     return [
       ...withOrigin((origin) => typeof origin === 'object').flatMap((descriptor) => this.#adopt(descriptor)),
       callsOf(this.#tree[0].pid, 'closing descriptors')('close_range', 0, this.#firstSlot - 1),
-      ...[...pipes.values()].flatMap((ends) => this.#makePipe(ends)),
+      ...[...pipes.values()].flatMap((ends) => (ends.some(isTwoWay) ? this.#makeFifo(ends) : this.#makePipe(ends))),
       ...withOrigin((origin) => origin === 'pair').flatMap((end) => (isFirstEnd(end) ? this.#makePair(end) : [])),
       ...withOrigin((origin) => origin === 'path' || origin === 'kernel').flatMap((one) => this.#make(one, one.target)),
       ...this.files.create((descriptors, through) =>
@@ -104,14 +106,14 @@ export class DescriptorSteps {
   #makePipe(ends: readonly Descriptor[]): Step[] {
     const [first] = ends as [Descriptor];
     const call = this.#callsFor(first);
-    const reader = ends.find((end) => accessMode(end) !== OPEN.write);
+    const reader = ends.find((end) => accessMode(end) === OPEN.read);
     return [
       call('pipe2', littleEndian(4, 0, 0)),
       ...(reader ? [step(`copying ${reader.target}`, 'pipe', reader.pid, reader.fd, NEW + 1)] : []),
       ...ends.flatMap((end, index) => {
         const mode = accessMode(end);
         // An end that was opened again through /proc has flags of its own.
-        const isReopened = mode === OPEN.readWrite || ends.findIndex((other) => accessMode(other) === mode) < index;
+        const isReopened = ends.findIndex((other) => accessMode(other) === mode) < index;
         const fd = isReopened ? NEW + 2 : NEW + mode;
         return [
           ...(isReopened ? [call('open', `/proc/self/fd/${NEW}`, mode)] : []),
@@ -121,6 +123,25 @@ export class DescriptorSteps {
         ];
       }),
       call('close_range', NEW, NEW + 1),
+    ];
+  }
+
+  /** CRIU restores a two-way descriptor of an unnamed pipe as read-only, so this one is a deleted FIFO. */
+  #makeFifo(ends: readonly Descriptor[]): Step[] {
+    const twoWay = ends.find(isTwoWay) as Descriptor;
+    const [call, { pid, start }] = [this.#callsFor(twoWay), this.#tree[0]];
+    const name = `${SHARED_MEMORY}/.plumpos-${pid}-${start}-fifo`;
+    return [
+      call('mknod', name, FIFO_MODE),
+      call('open', name, OPEN.readWrite),
+      step(`copying ${twoWay.target}`, 'pipe', twoWay.pid, twoWay.fd, NEW),
+      ...ends.flatMap((end) => [
+        call('open', name, accessMode(end) | (end.flags & OPEN.nonBlocking)),
+        call('dup2', NEW + 1, this.#slotOf(end)),
+        call('close', NEW + 1),
+      ]),
+      call('unlink', name),
+      call('close', NEW),
     ];
   }
 
@@ -154,6 +175,10 @@ export class DescriptorSteps {
       ...(offset === 0n ? [] : [call('lseek', NEW, offset, SEEK_SET)]),
     ];
   }
+}
+
+function isTwoWay(end: Descriptor): boolean {
+  return accessMode(end) === OPEN.readWrite;
 }
 
 function socketStep(command: 'queue' | 'socket', { pid, fd }: Descriptor, to: number): Step {

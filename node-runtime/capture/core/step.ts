@@ -36,6 +36,7 @@ const SYSTEM_CALLS = {
   unlink: 87,
   fchmod: 91,
   umask: 95,
+  mknod: 133,
   mlock: 149,
   setrlimit: 160,
   epoll_ctl: 233,

@@ -4,6 +4,8 @@
 export interface ResourceTraits {
   /** The kernel's name for it: a path inside the job, `socket:[12]`, `anon_inode:[eventfd]` … */
   readonly target: string;
+  /** The access with which it was opened: `r`, `w` or `rw`. */
+  readonly modes?: string;
   /** The kernel's name for a socket's protocol: `TCP`, `UNIX`, `MPTCP` … */
   readonly protocol?: string;
   /** Set if it is on none of the job's mounts: a POSIX message queue, or a file that was opened outside the job. */
@@ -70,7 +72,9 @@ export function walReasons(files: readonly string[]): string[] {
   return databases.map((file) => `the SQLite database ${file} is open in WAL mode`);
 }
 
-function resourceReason({ target, protocol, elsewhere, peer }: ResourceTraits): string[] {
+function resourceReason({ target, modes, protocol, elsewhere, peer }: ResourceTraits): string[] {
+  // CRIU would restore it as read-only.
+  if (target.startsWith('pipe:') && modes === 'rw') return ['an unnamed pipe that is open in both directions'];
   if (peer !== undefined) return [`unix socket connected to ${peer || 'a program'} outside the job`];
   if (protocol !== undefined) return SUPPORTED_SOCKETS.has(protocol) ? [] : [`${protocol} socket`];
   if (target.startsWith('anon_inode:')) return kindReason(target.slice('anon_inode:'.length).replace(/^\[|\]$/g, ''));

@@ -66,7 +66,7 @@ for (const [index, program] of EVERYDAY_PROGRAMS.entries())
   });
 
 for (const [name, command, reason] of [
-  ['xz', 'xz -9 </dev/urandom', /no_new_privs/],
+  ['xz', 'xz -1 </dev/urandom', /no_new_privs/],
   ['Node.js', "/usr/lib/plumpos/bin/node -e 'for (;;);'", /io_uring/],
 ] as const)
   nativeTest(`${name} stays, and migrates under plumpos run as ps --why advises`, async (t) => {
@@ -75,7 +75,7 @@ until plumpos ps --all --why | grep "^$pid .*cantmove" >/dev/null; do sleep 0.1;
 plumpos ps --all --why | grep "^$pid "; kill $pid
 plumpos run --on n1,n2 ${command} >/dev/null & pid=$!
 until plumpos ps | grep -q "^$pid .* running"; do sleep 0.1; done; sleep 1
-plumpos migrate $pid best >/dev/null && echo migrated; kill $pid; wait`;
+plumpos migrate $pid best 2>&1 >/dev/null && echo migrated; kill $pid; wait`;
     const output = await userShell(lab, 'everyday')(script);
     t.regex(output, reason);
     t.regex(output, /it can migrate if you start it with 'plumpos run'.*\nmigrated$/);

@@ -38,6 +38,8 @@ int files_as_user(const struct spec *spec)
 
 /* The numbers of add_key(2) and keyctl(2) in 32-bit programs. */
 enum { ADD_KEY_386 = 286, KEYCTL_386 = 288 };
+/* Landlock's calls have the same numbers in all programs. */
+enum { FIRST_LANDLOCK = 444, LAST_LANDLOCK = 446 };
 /* A kernel with the x32 ABI offers each call a second time, with this bit set in its number. */
 enum { X32 = 0x40000000 };
 
@@ -48,6 +50,7 @@ enum { MAPPING_TYPE_MASK = 0x0f, MAPPING_DROPPABLE = 0x08, ADVICE_GUARD_INSTALL 
  * Installs the job's seccomp filter. Each refused call fails as it does on a kernel without the feature, so programs
  * fall back to something that can migrate.
  * - io_uring cannot be dumped, and Node.js creates one at startup regardless of its options.
+ * - CRIU does not restore Landlock's rules, and they can stop the code that it injects, which kills the job. xz uses them.
  * - Keyrings belong to a uid, so a job would get those of whoever has its uid on this host.
  * - MAP_DROPPABLE holds the state of the vDSO's getrandom. CRIU 4.2 discards that state, and a thread that is restored
  *   in the middle of the call on another kernel would not notice and return zeros. glibc falls back to the system call.
@@ -55,7 +58,7 @@ enum { MAPPING_TYPE_MASK = 0x0f, MAPPING_DROPPABLE = 0x08, ADVICE_GUARD_INSTALL 
  */
 static int install_seccomp_filter(void)
 {
-	enum { NEXT = 0, NUMBER_386 = 8, IO_URING = 11, MMAP = 13, MADVISE = 16, INVALID = 18, REFUSE = 19, ALLOW = 20 };
+	enum { NEXT = 0, NUMBER_386 = 8, IO_URING = 11, MMAP = 15, MADVISE = 18, INVALID = 20, REFUSE = 21, ALLOW = 22 };
 #define GO(from, to) ((to) == NEXT ? 0 : (to) - (from) - 1)
 #define LOAD(field) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
 #define TEST(at, how, value, yes, no) BPF_JUMP(BPF_JMP | how | BPF_K, value, GO(at, yes), GO(at, no))
@@ -72,12 +75,14 @@ static int install_seccomp_filter(void)
 		TEST(9, BPF_JGE, ADD_KEY_386, NEXT, ALLOW),
 		TEST(10, BPF_JGT, KEYCTL_386, IO_URING, REFUSE),
 		TEST(11, BPF_JGE, SYS_io_uring_setup, NEXT, ALLOW),
-		TEST(12, BPF_JGT, SYS_io_uring_register, ALLOW, REFUSE),
+		TEST(12, BPF_JGT, SYS_io_uring_register, NEXT, REFUSE),
+		TEST(13, BPF_JGE, FIRST_LANDLOCK, NEXT, ALLOW),
+		TEST(14, BPF_JGT, LAST_LANDLOCK, ALLOW, REFUSE),
 		LOAD(args[3]),
 		BPF_STMT(BPF_ALU | BPF_AND | BPF_K, MAPPING_TYPE_MASK),
-		TEST(15, BPF_JEQ, MAPPING_DROPPABLE, INVALID, ALLOW),
+		TEST(17, BPF_JEQ, MAPPING_DROPPABLE, INVALID, ALLOW),
 		LOAD(args[2]),
-		TEST(17, BPF_JEQ, ADVICE_GUARD_INSTALL, INVALID, ALLOW),
+		TEST(19, BPF_JEQ, ADVICE_GUARD_INSTALL, INVALID, ALLOW),
 		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EINVAL),
 		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | ENOSYS),
 		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
