@@ -126,6 +126,7 @@ test.serial('a captured process keeps its memory, threads, descriptors, signals,
 for (const [what, args] of Object.entries({
   'its socket pairs': 'pairs',
   'its timers': 'timers',
+  'the pending signals of its threads': 'thread_signals',
   'its deleted files and shared memory': 'files',
   'a lock for which other processes keep trying': 'locks posix',
 }))
