@@ -19,13 +19,15 @@ test.before(async () => {
   await lab.on('head', 'sh', '-ec', CONFIGURE_R);
   await equallyFast(lab, ['head', 'n1', 'n2']);
   await untilAllCanMigrate(lab);
-  await sh('plumpos auto on');
 });
 test.after.always(() => lab[Symbol.asyncDispose]());
 
 /** Runs a program until jobs are where they should be, and returns whether they were and what it has printed. */
 async function runUntil(script: string, isPlaced: (on: (member: string) => number) => boolean) {
-  const ended = sh.try(`rm -f go\n${script}`);
+  await sh('rm -f go started; plumpos auto off');
+  const ended = sh.try(script);
+  // Under emulation a program computes for so long before it has workers that it would be captured without them.
+  await sh('until [ -e started ]; do sleep 1; done; plumpos auto on');
   const placed = isPlaced(await lab.poll(() => countsOf(lab), isPlaced, 240));
   const why = placed ? '' : await sh('plumpos ps --all --why');
   await sh('touch go');
@@ -38,7 +40,7 @@ async function runUntil(script: string, isPlaced: (on: (member: string) => numbe
 }
 
 /** Each worker adds up the same numbers until the file `go` exists, and returns their mean sum. */
-const R_WORK = `work <- function(k) { total <- 0; rounds <- 0
+const R_WORK = `work <- function(k) { file.create("started"); total <- 0; rounds <- 0
   while (rounds == 0 || !file.exists("go")) { for (i in 1:100000) total <- total + k * i; rounds <- rounds + 1 }
   total / rounds }`.replaceAll(/\s*\n\s*/g, '; ');
 const R_PROGRAMS = {
@@ -63,6 +65,7 @@ test.serial('a multiprocessing.Pool moves as a whole to a member that is clearly
   const program = `import multiprocessing, os
 def work(k):
     total = rounds = 0
+    open("started", "w").close()
     while rounds == 0 or not os.path.exists("go"):
         total += sum(range(100_001)) * k; rounds += 1
     return total // rounds
