@@ -8,6 +8,7 @@ import { pinnedReasons } from '../home/core/placement.ts';
 import { touchedMounts } from '../job/core/home-mounts.ts';
 import { checkFileAccess, type WantedFile } from '../linux/access-check.ts';
 import type { UnfollowedMount } from '../model/guest-ops.ts';
+import type { Mapping } from '../model/mapping.ts';
 import { readCommandNeeds } from './command-needs.ts';
 import { descriptorDoubt } from './core/auto-rules.ts';
 import { confinementReasons } from './core/confinement.ts';
@@ -15,7 +16,7 @@ import { type CopiedFile, directoryOf } from './core/copied-files.ts';
 import { type DescriptorPlan, planDescriptors } from './core/descriptors.ts';
 import { aboutDescendant, captureReasons } from './core/eligibility.ts';
 import { controlsTerminal, type TerminalState } from './core/job-request.ts';
-import { accessMode, OPEN, type ProcessId, type ProcessTree, writesThrough } from './core/process.ts';
+import { accessMode, type Descriptor, OPEN, type ProcessId, type ProcessTree, writesThrough } from './core/process.ts';
 import type { Surroundings } from './core/surroundings.ts';
 import { findKernelTies } from './linux/kernel-ties.ts';
 import { rivalReasons } from './linux/lock-rivals.ts';
@@ -108,8 +109,14 @@ async function inspectState(stats: readonly ProcessStat[], options: InspectOptio
     readTreeDescriptors(stats, unexported),
   ]);
   const processes = states.map((state, index) => ({ ...state, descriptors: descriptors[index] ?? [] }));
-  const tree = processes as unknown as ProcessTree;
-  const { files, directories } = await readCopiedFiles(tree, unexported);
+  const { files, directories, vanished } = await readCopiedFiles(processes as unknown as ProcessTree, unexported);
+  // A frozen process loses nothing, so whatever cannot be examined then is an obstacle.
+  const remains = (one: Descriptor | Mapping) => options.copier !== undefined || !vanished.has(one);
+  const tree = processes.map((process) => ({
+    ...process,
+    descriptors: process.descriptors.filter(remains),
+    mappings: process.mappings.filter(remains),
+  })) as unknown as ProcessTree;
   // The remaining checks read every process or start a program, and most processes have a reason by now.
   const early = judge(tree, {
     unexported,

@@ -95,11 +95,11 @@ f = open("f", "w"); fcntl.lockf(f, fcntl.LOCK_EX)`),
   [
     'a lock that only a mapping keeps',
     countAfter(`with open("count.py") as f: fcntl.flock(f, fcntl.LOCK_SH); libc.mmap(0, 4096, 1, 2, f.fileno(), 0)`),
-    /it holds a lock on a file for which it has no descriptor/,
+    /it may hold a lock on a mapped file for which it has no descriptor/,
   ],
   [
     'a deleted file that its parent can write',
-    countAfter(`f = open("f", "w"); os.unlink("f")\n${IN_CHILD}`),
+    countAfter(`f = open("f", "w+"); os.unlink("f")\n${IN_CHILD}`),
     /\/f was deleted, and process \d+ uses it too/,
   ],
   [
@@ -112,6 +112,17 @@ f = open("f", "w"); fcntl.lockf(f, fcntl.LOCK_EX)`),
     "an exclusive lock on another user's file",
     countAfter('f = open("/etc/passwd"); fcntl.flock(f, fcntl.LOCK_EX)'),
     /it has locked \/etc\/passwd, which is not its user's/,
+  ],
+  [
+    'a deleted file that its parent has opened by another name',
+    countAfter(`f = open("f", "w+"); os.link("f", "g"); g = open("g", "w"); os.unlink("f"); os.unlink("g")
+if os.fork():\n f.close()\n ${WAIT_FOR_STOP}\n os.wait(); os._exit(0)\ng.close()`),
+    /\/f was deleted, and process \d+ uses it too/,
+  ],
+  [
+    'a file that waits for its name',
+    countAfter('unnamed = os.open("/tmp", os.O_TMPFILE | os.O_WRONLY)'),
+    /is a file from O_TMPFILE/,
   ],
   [
     'a deleted file that has another name',

@@ -27,6 +27,7 @@ export interface CopiedFile {
 }
 
 export const SHARED_MEMORY = '/dev/shm';
+const OWNER_ACCESS = 0o600;
 /** joblib's semaphores and its directory for large arrays have the PID of the process that has created them. */
 const NAME_WITH_PID = /^(?:sem\.loky-|joblib_memmapping_folder_)(\d+)[-_]/;
 /** Python's multiprocessing tells these random names only to its own workers. */
@@ -58,6 +59,11 @@ function isReadable({ isOwn, descriptors, mappings }: CopiedFile): boolean {
   return isOwn || mappings.length > 0 || descriptors.some(reads);
 }
 
+/** A copy cannot be linked, and linking is the only use of a temporary file that cannot be read back. */
+function awaitsName(descriptor: Descriptor): boolean {
+  return (descriptor.flags & OPEN.temporary) === OPEN.temporary && accessMode(descriptor) === OPEN.write;
+}
+
 /** A file on a disk that may grow stays on a disk. Returns its directory, or undefined if its copy is in memory. */
 export function directoryOf(file: CopiedFile): string | undefined {
   return !MEMORY_FILE.test(file.name) && isWritten(file) ? `${path.dirname(file.name)}/` : undefined;
@@ -79,6 +85,9 @@ export function copyReason(file: CopiedFile, outsider: number | undefined): stri
   }
   if (outsider !== undefined) return `${name} was deleted, and process ${outsider} uses it too`;
   if (hasOtherName) return `${name} was deleted, but the file has another name`;
+  if (file.descriptors.some(awaitsName)) return `${name} is a file from O_TMPFILE, which may be about to get its name`;
+  if (isWritten(file) && (file.mode & OWNER_ACCESS) !== OWNER_ACCESS)
+    return `${name} could not be opened again by its user`;
   // homefs shows no holes in a file that can be written through a mapping, so a migration sends all of it.
   const isTooLarge = (isWritten(file) ? file.size : file.bytes) > GHOST_LIMIT_MB * 2 ** 20;
   return isTooLarge ? `${name} was deleted and holds more than ${GHOST_LIMIT_MB} MB` : undefined;

@@ -6,7 +6,7 @@ import { DescriptorSteps } from './descriptor-steps.ts';
 import type { DescriptorPlan } from './descriptors.ts';
 import { KERNEL_MAPPING } from './eligibility.ts';
 import type { FileSteps } from './file-steps.ts';
-import { lockSteps } from './locks.ts';
+import { exclusiveLockSteps, sharedLockSteps } from './locks.ts';
 import { OPEN, type ProcessFacts, type ProcessTree, writesThrough } from './process.ts';
 import { callsOf, littleEndian, type Step, step } from './step.ts';
 import { timerSteps } from './timers.ts';
@@ -32,12 +32,13 @@ export function copySteps(tree: ProcessTree, plan: DescriptorPlan): Step[] {
       ...(process === tree.at(-1) ? descriptors.files.seal(process.pid) : []),
       ...oomSteps(process),
       ...descriptors.place(process),
+      ...sharedLockSteps(process.pid, plan.locks),
       ...settingSteps(process),
       step(`restoring the threads of process ${process.pid}`, 'state', process.pid, process.handledSignals),
       ...timerSteps(process),
     ]),
     ...plan.forwarded.map(({ descriptor }) => step('preparing the deputy', 'keep', descriptor.fd)),
-    ...lockSteps(tree, plan.locks),
+    ...exclusiveLockSteps(tree, plan.locks),
     ...descriptors.files.removeNames(),
   ];
 }

@@ -11,6 +11,8 @@ const F_SETFL = 4;
 const SEEK_SET = 0;
 const [AF_UNIX, SOCK_STREAM] = [1, 1];
 const FIFO_MODE = 0o10600;
+/** Each copy gets its original's umask later. */
+const PRIVATE_UMASK = 0o077;
 const LAST_FD = 2 ** 32 - 1;
 /** While nothing else is open, the kernel gives a new descriptor the number 0, and the ends of a pipe 0 and 1. */
 const NEW = 0;
@@ -54,6 +56,7 @@ export class DescriptorSteps {
     return [
       ...withOrigin((origin) => typeof origin === 'object').flatMap((descriptor) => this.#adopt(descriptor)),
       callsOf(this.#tree[0].pid, 'closing descriptors')('close_range', 0, this.#firstSlot - 1),
+      callsOf(this.#tree[0].pid, 'creating files')('umask', PRIVATE_UMASK),
       ...[...pipes.values()].flatMap((ends) => (ends.some(isTwoWay) ? this.#makeFifo(ends) : this.#makePipe(ends))),
       ...withOrigin((origin) => origin === 'pair').flatMap((end) => (isFirstEnd(end) ? this.#makePair(end) : [])),
       ...withOrigin((origin) => origin === 'path' || origin === 'kernel').flatMap((one) => this.#make(one, one.target)),

@@ -87,19 +87,19 @@ export class FileSteps {
     const call = callsOf(pid, what);
     const temporary = file.directory && `${file.directory}.plumpos-${pid}-${start}-${slot}`;
     const name = file.path ?? temporary;
-    const through = name ?? `/proc/self/fd/${slot}`;
+    const through = `/proc/self/fd/${slot}`;
     const time = littleEndian(8, file.modifiedNs / SECOND_NS, file.modifiedNs % SECOND_NS);
     return [
       name === undefined
         ? call('memfd_create', memfdName(file), MFD_ALLOW_SEALING)
         : call('open', name, OPEN.readWrite | OPEN.create | OPEN.exclusive, 0o600),
+      ...(temporary === undefined ? [] : [call('unlink', temporary)]),
       call('dup2', NEW, slot),
       call('close', NEW),
       call('open', through, OPEN.read),
       call('dup2', NEW, slot + 1),
       call('close', NEW),
       ...open(file.descriptors, through),
-      ...(temporary === undefined ? [] : [call('unlink', temporary)]),
       step(what, 'fill', pid, file.source, file.device, file.inode, slot),
       call('fchmod', slot, file.mode & PERMISSIONS),
       call('utimensat', slot, 0, time + time),

@@ -31,15 +31,19 @@ export function isLease({ kind }: Lock): boolean {
   return kind !== 'FLOCK' && FCNTL_COMMANDS[kind] === undefined;
 }
 
+/** A copy takes its shared locks beside the original, once it has its descriptors. */
+export function sharedLockSteps(pid: number, locks: readonly Lock[]): Step[] {
+  return locks.filter(({ isWrite, descriptor }) => !isWrite && descriptor.pid === pid).map(takeStep);
+}
+
 /**
- * The copies take shared locks beside the originals. They take the exclusive ones once the deputy has closed its
- * descriptors, and the other originals are dead. Duplicates show the same lock, and taking it again changes nothing.
+ * The copies take the exclusive locks once the deputy has closed its descriptors, and the other originals are dead.
+ * Duplicates show the same lock, and taking it again changes nothing.
  */
-export function lockSteps([first]: ProcessTree, locks: readonly Lock[]): Step[] {
-  const [shared, exclusive] = [locks.filter(({ isWrite }) => !isWrite), locks.filter(({ isWrite }) => isWrite)];
-  const own = new Set(exclusive.flatMap(({ descriptor: { pid, fd } }) => (pid === first.pid ? fd : [])));
+export function exclusiveLockSteps([first]: ProcessTree, locks: readonly Lock[]): Step[] {
+  const own = new Set(locks.flatMap(({ descriptor: { pid, fd } }) => (pid === first.pid ? fd : [])));
   const closing = [...own].map((fd) => deputyCall(first.pid, 'close', fd));
-  return [...shared.map(takeStep), ...[...closing, ...exclusive.map(takeStep)].map(later)];
+  return [...closing, ...locks.filter(({ isWrite }) => isWrite).map(takeStep)].map(later);
 }
 
 function takeStep({ descriptor: { pid, fd, target }, kind, isWrite, start, length }: Lock): Step {

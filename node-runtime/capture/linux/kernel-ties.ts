@@ -1,9 +1,9 @@
 // Finds the ties to other processes that have neither a descriptor nor a mapping.
+import { sharedTable } from '../../linux/borrowed-descriptors.ts';
 import { readBlockedCalls } from '../../linux/blocked-calls.ts';
 import { readText } from '../../linux/read-text.ts';
 import { inodeOf } from '../../model/mapping.ts';
 import { descriptorsOf, type ProcessTree } from '../core/process.ts';
-import { sharedTable } from './borrowed-descriptors.ts';
 import { ageMsOf, numbersIn } from './read-stat.ts';
 
 /** semop, msgsnd, msgrcv and semtimedop. */
@@ -16,17 +16,20 @@ export async function findKernelTies(tree: ProcessTree): Promise<string[]> {
   const isBlocked = calls.some(({ number }) => SYSTEM_V_CALLS.has(number));
   return [
     ...sharedTables(tree),
-    ...(hasLockWithoutDescriptor(tree) ? ['it holds a lock on a file for which it has no descriptor'] : []),
+    ...(hasLockWithoutDescriptor(tree) ? ['it may hold a lock on a mapped file for which it has no descriptor'] : []),
     ...(isBlocked ? ['it waits for a System V semaphore or queue'] : systemVObjects(tree)),
   ];
 }
 
-/** A mapping keeps a flock after the file has been closed. A line of /proc/locks ends with `PID DEVICE:INODE START END`. */
+/**
+ * A mapping keeps the lock of its open file description after the descriptor has been closed. A line of /proc/locks ends
+ * with `PID DEVICE:INODE START END`, and names no process for an OFD lock.
+ */
 function hasLockWithoutDescriptor(tree: ProcessTree): boolean {
   const isMapped = (inode: string) => tree.some(({ mappings }) => mappings.some((one) => inodeOf(one) === inode));
-  return [...readText('/proc/locks').matchAll(/^\d+: FLOCK .* (\d+) (\w+:\w+:(\d+)) /gm)].some(
+  return [...readText('/proc/locks').matchAll(/^\d+: (?:FLOCK|OFDLCK) .* (-?\d+) (\w+:\w+:(\d+)) /gm)].some(
     ([, pid, file, inode = '']) =>
-      tree.some((one) => one.pid === Number(pid)) &&
+      (pid === '-1' || tree.some((one) => one.pid === Number(pid))) &&
       isMapped(inode) &&
       !descriptorsOf(tree).some(({ info }) => info.includes(` ${file} `)),
   );

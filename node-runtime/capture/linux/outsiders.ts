@@ -1,19 +1,17 @@
 // Finds the processes outside a tree that share its pipes, its sockets, its open files or its mapped files.
 import path from 'node:path';
 import { setImmediate as yieldToOthers } from 'node:timers/promises';
+import { isSameDescription } from '../../linux/borrowed-descriptors.ts';
 import { readMappings } from '../../linux/mappings.ts';
 import { readStat } from '../../linux/process-state.ts';
-import { readText } from '../../linux/read-text.ts';
 import { readDescriptors } from '../../linux/task-facts.ts';
-import { inodeOf, type Mapping } from '../../model/mapping.ts';
-import { fieldOf } from '../core/confinement.ts';
-import { type CopiedFile, isWritten, keyOf } from '../core/copied-files.ts';
+import { type CopiedFile, keyOf } from '../core/copied-files.ts';
 import { hasBothEnds } from '../core/descriptors.ts';
 import { locksOf } from '../core/locks.ts';
 import { DELETED, type Descriptor, descriptorsOf, OPEN, type ProcessTree, writesThrough } from '../core/process.ts';
 import { isScriptOfR, R_PROGRAM } from '../core/r-scripts.ts';
 import { type Outsider, RELATIONS } from '../core/surroundings.ts';
-import { isSameDescription } from './borrowed-descriptors.ts';
+import { CopiedFileIndex, isWritable } from './copied-file-index.ts';
 import { readAncestors } from './read-ancestors.ts';
 import { readLink } from './read-process.ts';
 import { numbersIn, readStrings } from './read-stat.ts';
@@ -92,10 +90,6 @@ function matters(descriptor: Descriptor, tree: ProcessTree): boolean {
   return !isForwarded || (flags & OPEN.append) === 0 || locksOf(descriptor).length > 0;
 }
 
-function isWritable({ permissions }: Mapping): boolean {
-  return /^.w.s$/.test(permissions);
-}
-
 /** Whether a worker of R has the descriptor only because it has inherited it from the session `owner`. */
 async function isInheritedScript({ pid, target }: Descriptor, tree: ProcessTree, owner: number): Promise<boolean> {
   const isR = (executable = '') => path.basename(executable.replace(DELETED, '')) === R_PROGRAM;
@@ -103,36 +97,4 @@ async function isInheritedScript({ pid, target }: Descriptor, tree: ProcessTree,
   const session = { pid: owner, argv: await readStrings(owner, 'cmdline') };
   // The forks of a session have its arguments, but are younger.
   return isScriptOfR(target, session) && Number(readStat(owner)?.start) <= Number(tree[0].start);
-}
-
-/** Finds the copied files in other processes. A copy goes unnoticed only if nobody can write to the file or its name. */
-class CopiedFileIndex {
-  readonly #byInode: ReadonlyMap<string, readonly CopiedFile[]>;
-  readonly #names: ReadonlySet<string>;
-
-  constructor(files: readonly CopiedFile[]) {
-    this.#byInode = Map.groupBy(files, ({ inode }) => `${inode}`);
-    this.#names = new Set(files.flatMap(namesOf));
-  }
-
-  openAt(pid: number, fd: number, target: string): CopiedFile[] {
-    if (!this.#names.has(target)) return [];
-    const info = readText(`/proc/${pid}/fdinfo/${fd}`);
-    const writes = (Number.parseInt(fieldOf(info, 'flags'), 8) & OPEN.accessMode) !== OPEN.read;
-    return this.#noticed(fieldOf(info, 'ino'), writes).filter((file) => namesOf(file).includes(target));
-  }
-
-  mappedBy(mapping: Mapping): CopiedFile[] {
-    const isSame = (file: CopiedFile) =>
-      namesOf(file).includes(mapping.name) || file.mappings.some((own) => own.file === mapping.file);
-    return this.#noticed(inodeOf(mapping), isWritable(mapping)).filter(isSame);
-  }
-
-  #noticed(inode: string, writes: boolean): CopiedFile[] {
-    return (this.#byInode.get(inode) ?? []).filter((file) => writes || isWritten(file) || file.path !== undefined);
-  }
-}
-
-function namesOf({ path: present, descriptors, mappings }: CopiedFile): string[] {
-  return [...descriptors.map(({ target }) => target), ...mappings.map(({ name }) => name), present ?? []].flat();
 }

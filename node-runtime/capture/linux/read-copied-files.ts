@@ -2,12 +2,12 @@
 import type { BigIntStats } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { touchedMounts } from '../../job/core/home-mounts.ts';
+import { readSeals } from '../../linux/borrowed-descriptors.ts';
 import type { UnfollowedMount } from '../../model/guest-ops.ts';
 import { linkOf, type Mapping } from '../../model/mapping.ts';
 import { belongsTo, type CopiedFile, isPrivateName, needsCopy, SHARED_MEMORY } from '../core/copied-files.ts';
 import { type Descriptor, MEMORY_FILE, type ProcessTree } from '../core/process.ts';
 import type { Surroundings } from '../core/surroundings.ts';
-import { readSeals } from './borrowed-descriptors.ts';
 
 /** One way in which the tree has a file. */
 interface Use {
@@ -21,10 +21,12 @@ interface Use {
 
 type Found = Use & { readonly state: BigIntStats; readonly isOwn: boolean };
 
-export async function readCopiedFiles(
-  tree: ProcessTree,
-  unexported: readonly UnfollowedMount[],
-): Promise<Pick<Surroundings, 'files' | 'directories'>> {
+interface CopiedFiles extends Pick<Surroundings, 'files' | 'directories'> {
+  /** What a running process has closed or unmapped since it was listed. */
+  readonly vanished: ReadonlySet<Descriptor | Mapping>;
+}
+
+export async function readCopiedFiles(tree: ProcessTree, unexported: readonly UnfollowedMount[]): Promise<CopiedFiles> {
   const isWanted = (name: string) =>
     needsCopy(name) && (MEMORY_FILE.test(name) || touchedMounts(unexported, [name]).length === 0);
   const uses = tree.flatMap(({ pid, descriptors, mappings }): Use[] => {
@@ -49,7 +51,13 @@ export async function readCopiedFiles(
   const found = await Promise.all([...uses, ...entries].map((use) => examine(use, tree)));
   const byFile = Map.groupBy(found.flat(), ({ state }) => `${state.dev} ${state.ino}`);
   const used = [...byFile.values()].filter((group) => group.some(({ entry }) => entry !== 'private'));
-  return { files: used.map((group) => copiedFile(group as [Found, ...Found[]])), directories };
+  const missing = uses.filter((_, index) => found[index]?.length === 0);
+  const vanished = new Set(
+    missing.flatMap(({ descriptor, mappings = [] }): (Descriptor | Mapping)[] =>
+      descriptor ? [descriptor] : [...mappings],
+    ),
+  );
+  return { files: used.map((group) => copiedFile(group as [Found, ...Found[]])), directories, vanished };
 }
 
 /** Anybody can create an entry with any name, so only the user's own count. */

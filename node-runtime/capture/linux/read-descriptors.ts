@@ -3,13 +3,13 @@ import { dlopen } from 'node:ffi';
 import { stat } from 'node:fs/promises';
 import type { ProcessStat } from '../../base/process-stat.ts';
 import { touchedMounts } from '../../job/core/home-mounts.ts';
+import { type Held, isSameDescription, withDuplicate } from '../../linux/borrowed-descriptors.ts';
 import { readText } from '../../linux/read-text.ts';
 import { readDescriptors } from '../../linux/task-facts.ts';
 import type { UnfollowedMount } from '../../model/guest-ops.ts';
 import { fieldOf } from '../core/confinement.ts';
 import type { TerminalState } from '../core/job-request.ts';
 import { type Descriptor, MEMORY_FILE } from '../core/process.ts';
-import { type Held, isSameDescription, withDuplicate } from './borrowed-descriptors.ts';
 import { readSocket } from './read-socket.ts';
 
 const TCGETS = 0x5401;

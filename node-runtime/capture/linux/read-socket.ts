@@ -2,12 +2,12 @@
 import { dlopen } from 'node:ffi';
 import path from 'node:path';
 import { listUnixSockets } from '../../host/linux/unix-peers.ts';
+import { type Held, withDuplicate } from '../../linux/borrowed-descriptors.ts';
 import { linkOf } from '../../model/mapping.ts';
 import { fieldOf } from '../core/confinement.ts';
 import { descriptorsOf, type ProcessTree, type SocketFacts } from '../core/process.ts';
 import { addressesOf, ANY_CALL } from '../core/sockets.ts';
 import type { Surroundings } from '../core/surroundings.ts';
-import { type Held, withDuplicate } from './borrowed-descriptors.ts';
 import { readImports } from './read-imports.ts';
 
 const [AF_UNIX, AF_INET, AF_INET6] = [1, 2, 10];

@@ -10,6 +10,7 @@ import type { Guest } from '../guest.ts';
 import { mapTasks } from '../tasks/map-tasks.ts';
 import { mfsBlockers, mfsLockBlockers } from '../files/mfs-blockers.ts';
 import { type Holder, refusals } from './refused-files.ts';
+import { resetBlockers } from './reset-hook.ts';
 import { displayable } from '../tasks/displayable.ts';
 import { guardOf } from '../guard/guard-state.ts';
 
@@ -37,7 +38,7 @@ export async function cantMove(guest: Guest): Promise<string[]> {
     guard: guardOf(guest)?.pid,
     ...(address === undefined ? {} : { namespaceFile: names.namespace }),
   });
-  return [...mfsLockBlockers(guest), ...reasons].slice(0, MAX_REASONS).map(displayable);
+  return [...mfsLockBlockers(guest), ...resetBlockers(guest), ...reasons].slice(0, MAX_REASONS).map(displayable);
 }
 
 /** Lists what CRIU could not dump or restore. The tasks keep running while they are inspected. */

@@ -34,6 +34,7 @@ for (const [what, args] of Object.entries({
   'a busy TCP connection on ::1': 'tcp ::1',
   'a busy IPv4 connection of an IPv6 socket': 'tcp ::ffff:127.0.0.1',
   'half-closed TCP connections': 'half_closed',
+  'the data that it has sent just before its exit': 'upload',
   'socket pairs with unread data': 'pairs',
   'POSIX timers, timerfds and a signalfd': 'timers',
   'a sparse deleted file, a sealed memfd and memory that a child shares': 'files',
@@ -42,10 +43,18 @@ for (const [what, args] of Object.entries({
     t.is(await moveTwice(`python3 ~/ties.py ${args}`), 'checked');
   });
 
-for (const kind of ['posix', 'ofd', 'bsd'])
+for (const kind of ['posix', 'ofd', 'bsd', 'shared'])
   test.serial(`processes that keep trying never get a captured process's lock (${kind}) before it ends`, async (t) => {
     t.is(await moveTwice(`python3 ~/ties.py locks ${kind}`), 'checked');
   });
+
+test.serial('a job whose connection has been reset stays until it has noticed', async (t) => {
+  const script = `exec 2>&1; python3 ~/ties.py reset >out 2>&1 </dev/null &
+until [ -s pid ]; do sleep 0.05; done; plumpos migrate $(cat pid) n1 >/dev/null
+touch abort; until [ -e aborted ]; do sleep 0.05; done; plumpos migrate $(cat pid) n2
+touch stop; wait; cat out`;
+  t.regex(await userShell(lab, 'ties/reset')(script), /^plumpos: cantmove: a connection has been reset.*\nchecked$/);
+});
 
 /** Starts unix-client on one end of a socket pair, and runs `code` with the other end after the migrations. */
 function withUnixClient(code: string): Promise<string> {

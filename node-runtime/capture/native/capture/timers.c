@@ -30,6 +30,11 @@ static int is_zero(struct timespec time)
 	return time.tv_sec == 0 && time.tv_nsec == 0;
 }
 
+static int is_longer(struct timespec a, struct timespec b)
+{
+	return a.tv_sec > b.tv_sec || (a.tv_sec == b.tv_sec && a.tv_nsec > b.tv_nsec);
+}
+
 static int has_signal_in(const struct task *task, enum signal_queue queue, int id)
 {
 	siginfo_t info;
@@ -73,8 +78,8 @@ void timers_copy(struct process *process, const struct timer *timer)
 	create(to, timer);
 	must(task_call(from, SYS_timer_gettime, timer->id, from->space->scratch), "timer_gettime");
 	space_read(from->space, from->space->scratch, &time, sizeof time);
-	/* A signal that the original has not taken yet is raised again. It replaces an expiry since the reading. */
-	if (has_expired(process, timer->id))
+	/* A signal that the original has not taken yet is raised again, unless the timer has been set anew since. */
+	if (has_expired(process, timer->id) && !is_longer(time.it_value, time.it_interval))
 		time.it_value = (struct timespec){ 0, 1 };
 	space_write(to->space, to->space->scratch, &time, sizeof time);
 	must(task_call(to, SYS_timer_settime, timer->id, 0, to->space->scratch), "timer_settime");

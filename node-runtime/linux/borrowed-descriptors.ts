@@ -1,7 +1,6 @@
 // Compares and duplicates the descriptors of other processes.
 import { dlopen } from 'node:ffi';
 import { closeSync } from 'node:fs';
-import type { Descriptor } from '../core/process.ts';
 
 /** The numbers on x86-64. */
 const SYSTEM_CALL = { fcntl: 72, kcmp: 312, pidfdOpen: 434, pidfdGetfd: 438 } as const;
@@ -19,7 +18,10 @@ function systemCall(number: number, a: number, b = 0, c = 0, d = 0, e = 0): numb
 }
 
 /** A descriptor of some process. */
-export type Held = Pick<Descriptor, 'pid' | 'fd'>;
+export interface Held {
+  readonly pid: number;
+  readonly fd: number;
+}
 
 /** Whether two descriptors refer to the same open file description. */
 export function isSameDescription(a: Held, b: Held): boolean {
