@@ -27,3 +27,8 @@ export function linkOf({ start, end }: Mapping): string {
 export function inodeOf({ file = '' }: Mapping): string {
   return file.slice(file.indexOf(' ') + 1);
 }
+
+/** Whether the process can write to it now, and others see what it writes. */
+export function isSharedWritable({ permissions }: Mapping): boolean {
+  return /^.w.s$/.test(permissions);
+}

@@ -69,7 +69,7 @@ export function directoryOf(file: CopiedFile): string | undefined {
   return !MEMORY_FILE.test(file.name) && isWritten(file) ? `${path.dirname(file.name)}/` : undefined;
 }
 
-/** Its key among the outsiders. */
+/** The file's key in the map of outsiders. */
 export function keyOf({ device, inode }: CopiedFile): string {
   return `file ${device} ${inode}`;
 }

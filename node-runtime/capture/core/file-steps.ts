@@ -70,7 +70,7 @@ export class FileSteps {
     );
   }
 
-  /** The job will remove only its own names, so those at home go when it takes over. */
+  /** The job cannot reach home's /dev/shm, so the deputy removes the original entries during the hand-over. */
   removeNames(): Step[] {
     const { pid } = this.#tree[0];
     const files = this.#files.flatMap((file) => (file.path === undefined ? [] : deputyCall(pid, 'unlink', file.path)));

@@ -1,6 +1,6 @@
 // Recognises a tree's deleted files and shared memory among the descriptors and mappings of other processes.
 import { readText } from '../../linux/read-text.ts';
-import { inodeOf, type Mapping } from '../../model/mapping.ts';
+import { inodeOf, isSharedWritable, type Mapping } from '../../model/mapping.ts';
 import { fieldOf } from '../core/confinement.ts';
 import { type CopiedFile, isWritten, needsCopy } from '../core/copied-files.ts';
 import { MEMORY_FILE, OPEN } from '../core/process.ts';
@@ -26,7 +26,7 @@ export class CopiedFileIndex {
   }
 
   mappedBy(mapping: Mapping): CopiedFile[] {
-    return needsCopy(mapping.name) ? this.#noticed(mapping.name, inodeOf(mapping), isWritable(mapping)) : [];
+    return needsCopy(mapping.name) ? this.#noticed(mapping.name, inodeOf(mapping), isSharedWritable(mapping)) : [];
   }
 
   /** A hard link gives one file several names, so only the kind of file system must be the same. */
@@ -34,10 +34,6 @@ export class CopiedFileIndex {
     const alike = (this.#byInode.get(inode) ?? []).filter((file) => placeOf(file.name) === placeOf(name));
     return alike.filter((file) => writes || isWritten(file) || file.path !== undefined);
   }
-}
-
-export function isWritable({ permissions }: Mapping): boolean {
-  return /^.w.s$/.test(permissions);
 }
 
 function placeOf(name: string): string {

@@ -5,13 +5,14 @@ import { isSameDescription } from '../../linux/borrowed-descriptors.ts';
 import { readMappings } from '../../linux/mappings.ts';
 import { readStat } from '../../linux/process-state.ts';
 import { readDescriptors } from '../../linux/task-facts.ts';
+import { isSharedWritable } from '../../model/mapping.ts';
 import { type CopiedFile, keyOf } from '../core/copied-files.ts';
 import { hasBothEnds } from '../core/descriptors.ts';
 import { locksOf } from '../core/locks.ts';
 import { DELETED, type Descriptor, descriptorsOf, OPEN, type ProcessTree, writesThrough } from '../core/process.ts';
 import { isScriptOfR, R_PROGRAM } from '../core/r-scripts.ts';
 import { type Outsider, RELATIONS } from '../core/surroundings.ts';
-import { CopiedFileIndex, isWritable } from './copied-file-index.ts';
+import { CopiedFileIndex } from './copied-file-index.ts';
 import { readAncestors } from './read-ancestors.ts';
 import { readLink } from './read-process.ts';
 import { numbersIn, readStrings } from './read-stat.ts';
@@ -68,7 +69,7 @@ export async function findOutsiders(
       }
       for (const mapping of mapped.size + files.length === 0 ? [] : await readMappings(pid, 'maps')) {
         const { file } = mapping;
-        if (file !== undefined && mapped.get(file)?.some((own) => writesThrough(own) || isWritable(mapping)))
+        if (file !== undefined && mapped.get(file)?.some((own) => writesThrough(own) || isSharedWritable(mapping)))
           add(file, pid);
         for (const each of copied.mappedBy(mapping)) add(keyOf(each), pid);
       }

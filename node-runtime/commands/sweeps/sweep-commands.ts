@@ -77,19 +77,27 @@ export async function remove(words: readonly string[], io: Io): Promise<number> 
   return EXIT.done;
 }
 
-async function untilEnded(store: Store, numbers: readonly number[], io: Io, timeoutMs = Infinity): Promise<boolean> {
-  const haveEnded = () => numbers.every((number) => sweepRow(store, number).ended !== null);
-  const polling = { clock: systemClock(), intervalMs: POLL_INTERVAL_MS, timeoutMs, signal: io.signal };
-  return (await pollUntil(haveEnded, polling)) === true;
+function untilEnded(store: Store, numbers: readonly number[], io: Io, timeoutMs = Infinity): Promise<boolean> {
+  return untilAll(numbers, (number) => sweepRow(store, number).ended !== null, io, timeoutMs);
 }
 
 /** The command of --on-end does not wait for itself. */
-async function untilEndCommandsHaveRun(store: Store, numbers: readonly number[], io: Io, timeoutMs = Infinity) {
+function untilEndCommandsHaveRun(store: Store, numbers: readonly number[], io: Io, timeoutMs = Infinity) {
   const hasRun = (number: number) =>
     io.env['SWEEP_NUMBER'] === `${number}` ||
     store.launchOf<SweepLaunch>(number)?.request.options['on-end'] === undefined;
+  return untilAll(numbers, hasRun, io, timeoutMs);
+}
+
+/** Returns false after the timeout. */
+async function untilAll(
+  numbers: readonly number[],
+  isDone: (number: number) => boolean,
+  io: Io,
+  timeoutMs: number,
+): Promise<boolean> {
   const polling = { clock: systemClock(), intervalMs: POLL_INTERVAL_MS, timeoutMs, signal: io.signal };
-  return (await pollUntil(() => numbers.every(hasRun), polling)) === true;
+  return (await pollUntil(() => numbers.every(isDone), polling)) === true;
 }
 
 function numbersOf(words: readonly string[]): number[] {

@@ -7,7 +7,7 @@ import { readBytes, readText } from '../../linux/read-text.ts';
 import { readDescriptors } from '../../linux/task-facts.ts';
 import type { HeldFile } from '../../model/guest.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
-import { inodeOf, linkOf } from '../../model/mapping.ts';
+import { inodeOf, isSharedWritable, linkOf } from '../../model/mapping.ts';
 import type { TaskStatus } from '../../model/task.ts';
 
 type Task = Pick<TaskStatus, 'hostPid' | 'name'>;
@@ -66,7 +66,7 @@ function mappedFiles({ hostPid }: Task): LinkedFile[] {
       path: mapping.name,
       inode: inodeOf(mapping),
       isCode: mapping.permissions.endsWith('p'),
-      isReadOnly: !/^.w.s$/.test(mapping.permissions),
+      isReadOnly: !isSharedWritable(mapping),
       link: `/proc/${hostPid}/${linkOf(mapping)}`,
     }));
 }

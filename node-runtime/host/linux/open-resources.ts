@@ -6,6 +6,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { parseMappings } from '../../linux/mappings.ts';
 import { readText } from '../../linux/read-text.ts';
 import { readDescriptor, readDescriptors, readOwnPaths } from '../../linux/task-facts.ts';
+import { isSharedWritable } from '../../model/mapping.ts';
 
 /** A resource that a task has open or mapped. */
 export interface OpenResource {
@@ -52,10 +53,10 @@ export async function readOpenResources(pid: number): Promise<OpenResource[]> {
 /** Parses /proc/PID/maps. It returns each file once, with the access that is needed to map it again. */
 export function parseMaps(text: string): OpenResource[] {
   const modes = new Map<string, string>();
-  for (const { name: target, permissions } of parseMappings(text)) {
+  for (const mapping of parseMappings(text)) {
+    const target = mapping.name;
     if (target === '' || target.startsWith('[')) continue;
-    const written = /^.w.s$/.test(permissions);
-    modes.set(target, written ? 'rw' : (modes.get(target) ?? 'r'));
+    modes.set(target, isSharedWritable(mapping) ? 'rw' : (modes.get(target) ?? 'r'));
   }
   return [...modes].map(([target, mode]) => ({ target, modes: mode }));
 }

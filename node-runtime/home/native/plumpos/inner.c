@@ -6,6 +6,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "native/clues.h"
 #include "native/unix.h"
 
 int inner_is_active(void)
@@ -30,4 +31,10 @@ int inner_has_sockets(void)
 {
 	struct statfs files;
 	return statfs(INNER_RUN_SOCKET, &files) == 0 && files.f_type != FUSE_SUPER_MAGIC;
+}
+
+int inner_names_private_files(char **program)
+{
+	clues_read(program);
+	return clues_mention("/dev/shm");
 }

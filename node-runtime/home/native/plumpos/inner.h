@@ -12,4 +12,7 @@ const char *inner_relay_socket(void);
 /* Whether this member is the outer job's home, and the job has never left. The sockets are not reachable otherwise. */
 int inner_has_sockets(void);
 
+/* Whether the command or its script names /dev/shm, which an inner job would not share with the outer one. */
+int inner_names_private_files(char **program);
+
 #endif

@@ -285,13 +285,6 @@ static int resume(char **args)
 	return exit_like_job(status, &local);
 }
 
-/* An inner job would not share the /dev/shm of the job around it. */
-static int names_private_files(char **program)
-{
-	clues_read(program);
-	return clues_mention("/dev/shm");
-}
-
 static int start(const char *command, char **args)
 {
 	struct options options;
@@ -308,7 +301,7 @@ static int start(const char *command, char **args)
 		text_record(&options.request, "confirm=1");
 	if (options.help)
 		return exec_tools("help", (char *[]){ "help", strcmp(command, "sh") == 0 ? "sh" : "run", NULL });
-	if (inner_is_active() && (names_private_files(options.program) || !(inner < 0 ? ask_to_be_outer() : inner > 0 && inner_has_sockets())))
+	if (inner_is_active() && (inner_names_private_files(options.program) || !(inner < 0 ? ask_to_be_outer() : inner > 0 && inner_has_sockets())))
 		return run_inside_job(&options);
 	if (inner_is_active())
 		text_record(&options.request, "inner=1");
