@@ -21,10 +21,10 @@ const CHECKS = [
 ];
 /** Finds processes of alice, who has no account on a node. */
 const NODE_CHECK = 'grep -l "^Uid:.1000" /proc/[0-9]*/status 2>/dev/null | sed "s/^/process /"';
-/** Ends the linger of home's grants and lanes, which would otherwise delay each check by 30 s. */
-const END_LINGER =
-  'if grep -qs token /run/plumpos/file-servers.json || ls /run/plumpos/guests | grep -q .; then ' +
-  'plumpos ctl set linger 0; sleep 1; plumpos ctl set linger 30; fi';
+const SERVES_FILES = 'grep -qs token /run/plumpos/file-servers.json';
+const HAS_LANES = 'ls /run/plumpos/guests | grep -q .';
+/** Ends a home's lanes and grants. Its hosts would otherwise keep their caches for an hour. */
+const END_LINGER = 'plumpos ctl set linger 0; sleep 1; plumpos ctl set linger 30';
 const WAIT_SECONDS = 180;
 
 /** Waits until the members have cleaned up, and returns what is still there at the timeout. */
@@ -32,8 +32,10 @@ export async function leftOver(
   lab: LabUnderTest,
   { home, nodes }: { readonly home?: string; readonly nodes: readonly string[] },
 ): Promise<string[]> {
-  if (home !== undefined) await lab.on(home, 'sh', '-c', END_LINGER);
   const ofMember = async (member: string): Promise<string[]> => {
+    // A node may have been a home too.
+    const lingers = member === home ? `${SERVES_FILES} || ${HAS_LANES}` : SERVES_FILES;
+    await lab.on(member, 'sh', '-c', `if ${lingers}; then ${END_LINGER}; fi`);
     const script = [...CHECKS, ...(member === home ? [] : [NODE_CHECK]), 'true'].join('; ');
     const check = () => lab.on(member, 'sh', '-c', script);
     const text = await lab.poll(check, (found) => found === '', WAIT_SECONDS);

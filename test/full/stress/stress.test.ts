@@ -35,8 +35,6 @@ test.serial('the stress test passes on a head, and changes no setting', async (t
 
 test.serial('the stress test passes on a node', async (t) => {
   await expectPass(t, 'n1', ['n1', 'n2']);
-  // Hosts keep this home's cache for an hour, and the last test ends only the linger of the head.
-  await lab.on('n1', 'sh', '-c', 'plumpos ctl set linger 0; sleep 1; plumpos ctl set linger 30');
 });
 
 test.serial('Ctrl-C leaves no job, directory or report behind', async (t) => {
