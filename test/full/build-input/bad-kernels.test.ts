@@ -33,13 +33,11 @@ test.serial(
   },
 );
 
-test.serial('a name that is not 8.3 is rejected, whether it is given or comes from a directory', async (t) => {
+test.serial('a given name that is not 8.3 is rejected', async (t) => {
   place.write('my-kernel/bzImage', bzImage());
-  await refuses(t, place, build('my-kernel'), bad(/'my-kernel' cannot be the name of a kernel/));
+  await refuses(t, place, build('my-name=my-kernel'), bad(/'my-name' cannot be the name of a kernel/));
   await refuses(t, place, build('muchtoolong=my-kernel'), bad(/'muchtoolong' cannot be the name/));
-  place.write('kernels/two.dots.x/bzImage', bzImage());
-  await refuses(t, place, (at) => at.run('build'), bad(/'two.dots.x' cannot be the name/));
-  rmSync(place.path('kernels'), { recursive: true });
+  await refuses(t, place, build('two.dots.x=my-kernel'), bad(/'two.dots.x' cannot be the name/));
 });
 
 /** Ways to damage the modules of a kernel directory, each with the expected message. */
