@@ -93,8 +93,9 @@ test.serial('ps --why and migrate give the cantmove reasons of jobs in a real cl
     Object.entries(pids).map(([name, pid]) => [name, jobs.find((job) => job.pid === pid)?.why] as const);
   const jobs = await lab.until(explained, (all) => JSON.stringify(told(all)) === JSON.stringify(wanted), 60);
   t.deepEqual(told(jobs), wanted);
+  // ps lists jobs in the order of their start, and the one without --on may have waited for a CPU.
   t.deepEqual(
-    jobs.map(({ pid, host }) => [pid, host]),
+    jobs.toSorted((a, b) => a.pid - b.pid).map(({ pid, host }) => [pid, host]),
     Object.entries(pids).map(([name, pid]) => [pid, name === 'network' ? 'n1' : 'n2']),
   );
   const members = jobs.find(({ pid }) => pid === pids['free'])?.members;
