@@ -2,12 +2,12 @@
 import { type KernelFinding, SECURE_BOOT } from '#runtime/model/kernel-needs.ts';
 import type { KernelConfig } from '../formats/kernel-config.ts';
 
-/** A 32-bit node has no CRIU, is no home for remote jobs and boots only with a BIOS, whatever its kernel can do. */
+/** A 32-bit node has neither CRIU nor the guard, and boots only with a BIOS, whatever its kernel can do. */
 const UNUSED_FEATURES: ReadonlySet<string> = new Set([
   'moving jobs',
   'pre-copy',
   'moving sockets',
-  'file server',
+  'unlike CPUs',
   SECURE_BOOT,
 ]);
 
