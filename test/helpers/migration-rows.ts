@@ -159,7 +159,7 @@ const OTHERS: readonly MigrationRow[] = [
   {
     what: 'external TCP connections, both incoming (`--publish`) and outgoing',
     moves: 'yes',
-    how: 'the peer sees the address of home and notices only a pause; after a reset the job stays until it has read that',
+    how: 'the peer sees the address of home and notices only a pause; a reset prevents migration and checkpoints until the program has seen the error',
     openMosix: 'the process moves, and all its traffic goes through home',
     test: 'a server keeps its incoming and outgoing connections over ten migrations',
   },
