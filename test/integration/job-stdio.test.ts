@@ -3,7 +3,8 @@
 import { spawn } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
 import path from 'node:path';
 import test from 'ava';
 import { JobRig } from '../helpers/job-room.ts';
@@ -94,6 +95,34 @@ test.serial('/dev/null, closed descriptors and devices are the same inside the j
   t.is(`${(await rig.sh(`${inspect} 0<&- 2>&-`)).stdout}`.includes('closed'), true);
   t.is(`${(await rig.sh('plumpos run head -c 3 </dev/zero | od -An -tx1')).stdout}`.trim(), '00 00 00');
   t.is((await rig.sh('plumpos run sh -c "echo x" >/dev/full')).status, 2 - 1);
+});
+
+test.serial('a job whose input is aborted fails, unless it has stopped reading before that', async (t) => {
+  await using server = createServer((peer) => peer.write('one\ntwo\n', () => void abortWhenRead(peer))).listen(
+    0,
+    '127.0.0.1',
+  );
+  const abortWhenRead = async (peer: Socket) => {
+    while (!existsSync(file('first'))) await pause(20);
+    rmSync(file('first'));
+    peer.resetAndDestroy();
+    writeFileSync(file('aborted'), '');
+  };
+  await once(server, 'listening');
+  const run = async (rest: string) => {
+    const job = `read a; touch ${file('first')}; until rm ${file('aborted')} 2>&-; do sleep 0.05; done; ${rest}`;
+    const input = `/dev/tcp/127.0.0.1/${(server.address() as AddressInfo).port}`;
+    return `${(await rig.sh(`bash -c 'plumpos run sh -c "${job}" <${input} 2>&1; echo $?'`)).stdout}`;
+  };
+  t.regex(await run('cat'), /^two\nplumpos run: could not read all input of the job: Connection reset by peer\n1\n$/m);
+  t.is(await run('true'), 'plumpos run: started\n0\n');
+});
+
+test.serial('a directory as stdin fails only a program that reads it', async (t) => {
+  const { stdout } = await rig.sh(
+    `for program in cat true; do plumpos run $program <${rig.folder} 2>&1; echo $?; done`,
+  );
+  t.is(`${stdout}`.replaceAll('plumpos run: started\n', ''), 'cat: -: Is a directory\n1\n0\n');
 });
 
 test.serial('a job in a loop over a pipe consumes only the input that it reads', async (t) => {

@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "native/channel-table.h"
@@ -253,9 +254,12 @@ static int final_wait_status(void)
 {
 	if (tunnel_has_lost_descriptors())
 		fprintf(stderr, "plumpos: descriptors were sent over a socket of the job, and could not be delivered\n");
+	int read_error = inputs_error();
+	if (read_error != 0)
+		fprintf(stderr, "plumpos run: could not read all input of the job: %s\n", strerror(read_error));
 	if (outputs_have_lost_program() || tunnel_has_lost_descriptors())
 		return GIVEN_UP << 8;
-	return wait_status == 0 && outputs_are_incomplete() ? FAILED : wait_status;
+	return wait_status == 0 && (outputs_are_incomplete() || read_error != 0) ? FAILED : wait_status;
 }
 
 /* Gives the caller back its terminal and its place in the input files. */

@@ -20,6 +20,8 @@ static struct input {
 	off_t start;       /* the initial offset of a file, or -1 */
 	int is_reopened;   /* the source reads a file of its own, so that reading ahead does not move the shared offset */
 	uint64_t to_skip;
+	int error;          /* the error that ended it */
+	uint64_t failed_at; /* the number of bytes before that error */
 } inputs[CHANNELS];
 
 static int is_short;
@@ -111,8 +113,22 @@ void inputs_read(int channel)
 		inputs[channel].consumed = source->ring.end;
 	if (n > 0 || (n < 0 && (errno == EAGAIN || errno == EINTR)))
 		return;
+	int error = n < 0 ? errno : 0;
+	/* A terminal that has hung up is at its end. */
+	if (error != EIO || !local_is_kind(source->fd, S_IFCHR)) {
+		inputs[channel].error = error;
+		inputs[channel].failed_at = source->ring.end;
+	}
 	source->ended = 1;
 	source->fd = -1;
+}
+
+int inputs_error(void)
+{
+	for (int i = 0; i < channel_count; i++)
+		if (inputs[i].error != 0 && sources[i].ring.base >= inputs[i].failed_at)
+			return inputs[i].error;
+	return 0;
 }
 
 void inputs_taken(int channel)

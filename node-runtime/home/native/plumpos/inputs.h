@@ -16,6 +16,12 @@ int inputs_wanted(int channel);
 void inputs_read(int channel);
 
 /*
+ * Returns the read error of an input that the job has read up to that error, or 0. The job's pipe cannot carry the
+ * error, so the job sees an ordinary end of file there.
+ */
+int inputs_error(void);
+
+/*
  * Skips the first bytes of the input, which a resumed job has already got. If the job's input `is_over`, nothing is
  * read at all. Returns -1 if the descriptor cannot have these bytes.
  */

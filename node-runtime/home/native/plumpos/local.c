@@ -54,7 +54,7 @@ int local_find_path(int fd, const struct stat *state, char *path, size_t capacit
 	path[length] = 0;
 	if (*path != '/' || stat(path, &there) < 0 || there.st_dev != state->st_dev || there.st_ino != state->st_ino)
 		return 0;
-	int is_file = S_ISREG(state->st_mode) || (fd > 2 && S_ISDIR(state->st_mode));
+	int is_file = S_ISREG(state->st_mode) || S_ISDIR(state->st_mode);
 	return (is_job_device(state) || (is_file && !is_private(path))) && faccessat(AT_FDCWD, path, needed, AT_EACCESS) == 0;
 }
 
