@@ -166,7 +166,7 @@ const OTHERS: readonly MigrationRow[] = [
   {
     what: 'TCP and UDP inside the job',
     moves: 'yes',
-    how: '',
+    how: 'an unread UDP error is lost',
     openMosix: 'the process moves, the socket stays',
     test: KINDS,
   },

@@ -3,6 +3,7 @@ import { dlopen } from 'node:ffi';
 import path from 'node:path';
 import { listUnixSockets } from '../../host/linux/unix-peers.ts';
 import { type Held, withDuplicate } from '../../linux/borrowed-descriptors.ts';
+import { AF_UNIX, SO, SOCK_STREAM, socketOption, SOL_SOCKET } from '../../linux/socket-option.ts';
 import { linkOf } from '../../model/mapping.ts';
 import { fieldOf } from '../core/confinement.ts';
 import { descriptorsOf, type ProcessTree, type SocketFacts } from '../core/process.ts';
@@ -10,10 +11,8 @@ import { addressesOf, ANY_CALL } from '../core/sockets.ts';
 import type { Surroundings } from '../core/surroundings.ts';
 import { readImports } from './read-imports.ts';
 
-const [AF_UNIX, AF_INET, AF_INET6] = [1, 2, 10];
-const [SOCK_STREAM, IPPROTO_TCP] = [1, 6];
-const SOL_SOCKET = 1;
-const SO = { type: 3, passCredentials: 16, protocol: 38, domain: 39 } as const;
+const [AF_INET, AF_INET6] = [2, 10];
+const IPPROTO_TCP = 6;
 const TCP_ULP = 31;
 const ADDRESS_BYTES = 128;
 /** An unnamed Unix socket's address has only the family. */
@@ -23,7 +22,6 @@ const NOT_A_STREAM = { obstacle: 'that is not a connected stream' };
 const C_LIBRARY = /^(libc[.-]|ld-)/;
 
 const { functions: libc } = dlopen(null, {
-  getsockopt: { arguments: ['i32', 'i32', 'i32', 'pointer', 'pointer'], return: 'i32' },
   getsockname: { arguments: ['i32', 'pointer', 'pointer'], return: 'i32' },
   getpeername: { arguments: ['i32', 'pointer', 'pointer'], return: 'i32' },
 });
@@ -36,10 +34,9 @@ export function readSocket(descriptor: Held, info: string): SocketFacts {
 }
 
 function describe(fd: number): SocketFacts {
-  const option = (level: number, name: number) =>
-    filled((value, length) => libc.getsockopt(fd, level, name, value, length), 4)?.readUInt8(0) ?? 0;
-  const local = filled((address, length) => libc.getsockname(fd, address, length), ADDRESS_BYTES);
-  const remote = filled((address, length) => libc.getpeername(fd, address, length), ADDRESS_BYTES);
+  const option = (level: number, name: number) => socketOption(fd, level, name);
+  const local = filled((address, length) => libc.getsockname(fd, address, length));
+  const remote = filled((address, length) => libc.getpeername(fd, address, length));
   if (local === undefined || remote === undefined || option(SOL_SOCKET, SO.type) !== SOCK_STREAM) return NOT_A_STREAM;
   if (option(SOL_SOCKET, SO.domain) === AF_UNIX) {
     if (option(SOL_SOCKET, SO.passCredentials) !== 0) return { obstacle: 'that receives credentials' };
@@ -52,10 +49,10 @@ function describe(fd: number): SocketFacts {
   return { addresses: `${from} ${to}`, isNamed: true };
 }
 
-/** Returns the bytes that a call has stored, or undefined if it has failed or stored none. */
-function filled(call: (bytes: Buffer, length: Buffer) => number, capacity: number): Buffer | undefined {
-  const [bytes, length] = [Buffer.alloc(capacity), Buffer.alloc(4)];
-  length.writeUInt32LE(capacity);
+/** Returns the address that a call has stored, or undefined if it has failed or stored none. */
+function filled(call: (bytes: Buffer, length: Buffer) => number): Buffer | undefined {
+  const [bytes, length] = [Buffer.alloc(ADDRESS_BYTES), Buffer.alloc(4)];
+  length.writeUInt32LE(ADDRESS_BYTES);
   const isFilled = call(bytes, length) === 0 && length.readUInt32LE(0) > 0;
   return isFilled ? bytes.subarray(0, length.readUInt32LE(0)) : undefined;
 }

@@ -56,13 +56,17 @@ touch stop; wait; cat out`;
   t.regex(await userShell(lab, 'ties/reset')(script), /^plumpos: cantmove: a connection has been reset.*\nchecked$/);
 });
 
-test.serial('a job of plumpos run also stays until it has noticed a reset', async (t) => {
-  const script = `exec 2>&1; plumpos run --home python3 ~/ties.py reset >out 2>&1 </dev/null &
+for (const [what, mode] of Object.entries({ TCP: 'reset', 'a unix packet socket': 'reset_packets' }))
+  test.serial(`a job of plumpos run also stays until it has noticed a reset of ${what}`, async (t) => {
+    const script = `exec 2>&1; plumpos run --home python3 ~/ties.py ${mode} >out 2>&1 </dev/null &
 until [ -s pid ] || ! kill -0 $!; do sleep 0.05; done; plumpos migrate $! n1 >/dev/null
 touch abort; until [ -e aborted ]; do sleep 0.05; done; plumpos migrate $! n2
 touch stop; wait; cat out`;
-  t.regex(await userShell(lab, 'ties/run')(script), /^plumpos: cantmove: a connection has been reset.*\nchecked$/);
-});
+    t.regex(
+      await userShell(lab, `ties/run-${mode}`)(script),
+      /^plumpos: cantmove: a connection has been reset.*\nchecked$/,
+    );
+  });
 
 /** Starts unix-client on one end of a socket pair, and runs `code` with the other end after the migrations. */
 function withUnixClient(code: string): Promise<string> {
