@@ -1,5 +1,5 @@
 // Finds what a command needs that only its home has, so that the job gives the same result as the plain command.
-import { closeSync, constants, lstatSync, openSync, readSync, statSync } from 'node:fs';
+import { closeSync, constants, lstatSync, openSync, readlinkSync, readSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { textOf } from '../base/byte-text.ts';
 import { mountOf, touchedMounts } from '../job/core/home-mounts.ts';
@@ -34,14 +34,14 @@ const DIRECTORY_LOCK_REASON = 'it may lock a directory, and such a lock holds on
 const SYSTEM_V_REASON = 'its semaphores, queues and memory exist only on this machine';
 /** See "The Database Header" in SQLite's file format: the write version at this offset is 2 for WAL. */
 const WRITE_VERSION_OFFSET = 18;
+/** A database consists of whole pages, so most other files are not even opened. */
+const MIN_PAGE_BYTES = 512;
 
 /** Both `plumpos run` and a capture decide by this. */
 export function findHomeNeeds(request: RunRequest, context: NeedsContext): HomeNeeds {
   const { argv, env, extras = [] } = request.program;
   const clues = findClues({ cwd: context.cwd, argv, env, lines: request.clues });
-  const databases = [...new Set([...clues.databases, ...request.databases])].flatMap(
-    (file) => walDatabase(file, context) ?? [],
-  );
+  const databases = findWalDatabases(request.databases, clues.mentioned, context);
   const inMemory = clues.sharedMemory.map((entry) => ({ ...entry, exists: isPresent(textOf(entry.path)) }));
   const certain = [
     ...touchedMounts(context.unfollowed, pathsOf(context.cwd, request)).filter(({ mfs }) => mfs !== true),
@@ -92,23 +92,38 @@ function inspect<T>(file: string, { followed }: NeedsContext, use: (opened: stri
   return mount === undefined || mount.remote === true ? undefined : withFileOn(textOf(mount.path), textOf(file), use);
 }
 
-function walDatabase(file: string, context: NeedsContext) {
-  if (inspect(file, context, (opened) => isInWalMode(opened, context.uid)) !== true) return undefined;
-  return { path: file, isOpen: inspect(`${file}-shm`, context, () => true) === true };
+/**
+ * Returns each database once, by its real path, so that jobs which use different links to it still meet.
+ * @param known the databases that the deputy has recognised; one that the agent cannot read counts as in WAL mode
+ */
+function findWalDatabases(
+  known: readonly string[],
+  mentioned: readonly string[],
+  context: NeedsContext,
+): HomeNeeds['databases'] {
+  const realPathOf = (file: string) =>
+    inspect(file, context, (opened) =>
+      (isInWalMode(opened, context.uid) ?? known.includes(file)) ? readlinkSync(opened, 'latin1') : undefined,
+    );
+  const found = new Set([...known, ...mentioned].flatMap((file) => realPathOf(file) ?? []));
+  return [...found].map((file) => ({ path: file, isOpen: inspect(`${file}-shm`, context, () => true) === true }));
 }
 
-/** The agent is root, so it reads only a file that the user may well be able to read too. */
-function isInWalMode(file: string, uid: number): boolean {
+/**
+ * The agent is root, so it reads only a file that the user may well be able to read too. Returns undefined if that
+ * fails.
+ */
+function isInWalMode(file: string, uid: number): boolean | undefined {
   const status = statSync(file);
-  if (!status.isFile() || (status.uid !== uid && (status.mode & 0o044) === 0)) return false;
+  if (!status.isFile() || status.size === 0 || status.size % MIN_PAGE_BYTES !== 0) return false;
+  if (status.uid !== uid && (status.mode & 0o044) === 0) return false;
   const header = Buffer.alloc(WRITE_VERSION_OFFSET + 1);
   let fd: number | undefined;
   try {
     fd = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
     readSync(fd, header);
   } catch {
-    // A file that cannot be read is treated as a database in WAL mode.
-    return true;
+    return undefined;
   } finally {
     if (fd !== undefined) closeSync(fd);
   }

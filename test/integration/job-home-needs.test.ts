@@ -55,8 +55,18 @@ test.serial('a SQLite database keeps a job at home only if it is in WAL mode', a
   t.notRegex(await whyOf('', 'delete.db'), /SQLite/);
 });
 
+test.serial('a WAL database inside a shell command is found by its content, and known by its real path', async (t) => {
+  {
+    using database = new DatabaseSync(file('my results'));
+    database.exec('pragma journal_mode=wal; create table results(n)');
+  }
+  await rig.sh('ln -s "my results" link');
+  for (const command of ['fit "my results" >log', 'fit link >log'])
+    t.regex(await whyOf('', `'${command}'`), /it uses \S+\/my results: a SQLite database in WAL mode/, command);
+});
+
 test.serial("a job that stays at home reads and writes home's /dev/shm", async (t) => {
-  const name = `/dev/shm/plumpos-test-${process.pid}`;
+  const name = `/dev/shm/plumpos-needs-${process.pid}`;
   t.is(await output(`echo in >${name}; plumpos run mv ${name} ${name}.out; cat ${name}.out; rm ${name}.out`), 'in\n');
 });
 

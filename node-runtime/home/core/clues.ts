@@ -17,8 +17,8 @@ export interface Clues {
   readonly callsFlock: boolean;
   /** It looks up System V semaphores, message queues or shared memory. */
   readonly usesSystemV: boolean;
-  /** The words of its arguments that are named like SQLite databases. An argument may be a whole shell command. */
-  readonly databases: readonly string[];
+  /** What the words and quoted strings of its arguments would name as paths. An argument may be a whole shell command. */
+  readonly mentioned: readonly string[];
   /** The entries of /dev/shm that it names, and whether a whole argument names them. */
   readonly sharedMemory: readonly { readonly path: string; readonly isArgument: boolean }[];
 }
@@ -28,9 +28,10 @@ const MAX_ARGS = 256;
 const MAX_TEXT_BYTES = 32 * 1024;
 /** The maximum number of paths of each kind. */
 const MAX_CLUE_PATHS = 16;
+const MAX_MENTIONED_PATHS = 64;
 
 const SEPARATORS = /[\s'"`;|&()<>=,:?]+/;
-const DATABASE = /.\.(?:db3?|sqlite3?)$/;
+const QUOTED = /'([^']+)'|"([^"]+)"/g;
 const SHARED_MEMORY = /^\/dev\/shm\/[^/]+/;
 const FLOCK =
   /\bflock(?: +(?:-[a-zA-Z]*[wE]|--(?:wait|timeout|conflict-exit-code)) +\S+| +-\S+){0,8} +["']?([^\s'"`;|&()<>]{1,4096})/g;
@@ -42,17 +43,18 @@ export function findClues({ cwd, argv, env, lines }: CommandText): Clues {
   const command = args.join(' ').slice(0, MAX_TEXT_BYTES);
   const text = `${command}\n${lines.join('\n').slice(0, MAX_TEXT_BYTES)}`;
   const words = text.split(SEPARATORS);
+  const quoted = [...command.matchAll(QUOTED)].map(([, single, double]) => single ?? double ?? '');
   const files = (names: readonly string[]) =>
-    distinct(names.slice(0, MAX_ARGS).flatMap((name) => resolved(name, cwd, env) ?? []));
+    names.slice(0, MAX_ARGS).flatMap((name) => resolved(name, cwd, env) ?? []);
   const values = args.map((arg) => (arg.startsWith('-') ? arg.slice(arg.indexOf('=') + 1) : arg));
   const inMemory = (names: readonly string[]) => distinct(names.flatMap((name) => SHARED_MEMORY.exec(name) ?? []));
   const named = inMemory([cwd, ...values]);
   const variables = env.slice(0, MAX_ARGS).map((entry) => entry.slice(entry.indexOf('=') + 1));
   return {
-    locked: files([...text.matchAll(FLOCK)].map(([, name = '']) => name)),
+    locked: distinct(files([...text.matchAll(FLOCK)].map(([, name = '']) => name))),
     callsFlock: /\bflock ?\(/.test(text),
     usesSystemV: SYSTEM_V.test(text),
-    databases: files(command.split(SEPARATORS).filter((word) => DATABASE.test(word))),
+    mentioned: distinct(files([...command.split(SEPARATORS), ...quoted].filter(mayBePath)), MAX_MENTIONED_PATHS),
     sharedMemory: inMemory([...named, ...words, ...variables]).map((entry) => ({
       path: entry,
       isArgument: named.includes(entry),
@@ -70,6 +72,10 @@ function resolved(name: string, cwd: string, env: readonly string[]): string | u
   return /[$*{]/.test(expanded) || expanded.length > 2048 ? undefined : path.resolve(cwd, expanded);
 }
 
-function distinct(paths: readonly string[]): string[] {
-  return [...new Set(paths)].slice(0, MAX_CLUE_PATHS);
+function mayBePath(word: string): boolean {
+  return /^[^-]/.test(word) && !/^[\d.]+$/.test(word);
+}
+
+function distinct(paths: readonly string[], maximum = MAX_CLUE_PATHS): string[] {
+  return [...new Set(paths)].slice(0, maximum);
 }
