@@ -26,7 +26,7 @@ export const simVerb = defineVerb({
   details: [
     "Runs the agent's balancing and gossip code with simulated members, jobs and datagrams. It needs no agent and no",
     'privileges. Built-in scenarios: 2/2, 14/56, 100/400, 1000/4000, 10000/40000, mixed, flash, reboot, liar, evening,',
-    'mix, batch, tail. docs/performance.md describes them, the format of scenario files, and the output.',
+    'mix, batch, tail. In the source, node-runtime/balance/simulator/README.md describes them and scenario files.',
   ].join(' '),
   examples: ['plumpos sim --nodes 14 --jobs 56', 'plumpos sim --scenario evening --seed 7 --json'],
   options: OPTIONS,

@@ -1,4 +1,4 @@
-// Parses and validates scenario files. docs/performance.md describes the format.
+// Parses and validates scenario files. README.md describes the format.
 import {
   amount,
   boolean,

@@ -1,4 +1,4 @@
-// The built-in scenarios of `plumpos sim`. docs/performance.md describes each of them.
+// The built-in scenarios of `plumpos sim`. README.md describes each of them.
 import { cpusOf } from './member-hardware.ts';
 import type { JobGroup, MemberEvent, MemberGroup, Scenario } from './scenario.ts';
 

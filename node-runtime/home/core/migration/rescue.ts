@@ -1,4 +1,4 @@
-// Brings a job home when its guard holds it before code that its host's CPU cannot run. See docs/cpus.md.
+// Brings a job home when its guard holds it before code that its host's CPU cannot run. See docs/internals/cpus.md.
 import { messageOf, PlumpError } from '../../../base/errors.ts';
 import { currentRef, type Job } from '../../../job/core/job.ts';
 import { cpuKind, findingText } from '../../../model/cpu-rules.ts';

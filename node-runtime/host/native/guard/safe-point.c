@@ -1,4 +1,4 @@
-/* docs/cpus.md lists the conditions of a safe point. */
+/* docs/internals/cpus.md lists the conditions of a safe point. */
 #define _GNU_SOURCE
 #include "safe-point.h"
 
