@@ -1,5 +1,5 @@
 /*
- * guard: lets a job run on a CPU that is unlike the one it knows (docs/internals/cpus.md). Only the agent calls it, with a
+ * guard: lets a job run on a CPU that is unlike the one it knows (docs/cpus.md). Only the agent calls it, with a
  * request on stdin (request.h).
  * - scan, adapt: see adapt.h.
  * - registers: see registers.h.
