@@ -54,6 +54,7 @@ export class HomefsRig implements AsyncDisposable {
 
   /** Makes `home` an ext4 file system. Call it before a host is added. */
   async useExt4(): Promise<void> {
+    if (!existsSync('/dev/loop-control')) await runCommand('modprobe', ['loop']);
     await this.asRoot(`truncate -s 1G home/disk; mkfs.ext4 -q -O ^has_journal -E root_owner=${USER}:${USER} home/disk
       mount -o loop home/disk home`);
   }

@@ -6,7 +6,7 @@ import { HomefsRig } from '../../helpers/homefs-rig.ts';
 const rig = await HomefsRig.open();
 // The host gets this machine's programs, with `home` as /mnt.
 const { link } = await rig.addHost({ root: '/', work: 'home' });
-await rig.asRoot('mount --bind work root/mnt; mount --bind /dev root/dev; mount -t proc proc root/proc');
+await rig.asRoot('mount --bind work root/mnt; mount --rbind /dev root/dev; mount -t proc proc root/proc');
 test.after.always(() => rig[Symbol.asyncDispose]());
 
 const [FUSE_READ, FUSE_READDIR] = [15, 28];
