@@ -22,7 +22,8 @@ export interface OwnerCase {
 
 const write = (uid: number, text = OPTIONS, file = '$F') =>
   `printf %s ${shellWord(text)} >${file}; chown ${uid}:${uid} ${file}`;
-const link = (uid: number, target: string) => `ln -s ${target} $F; chown -h ${uid} $F`;
+/** In a sticky directory, fs.protected_symlinks would decide whether another user can follow the link at all. */
+const link = (uid: number, target: string) => `chmod -t .; ln -s ${target} $F; chown -h ${uid} $F`;
 const listed = (lines: string) => `${write(BOB)}; printf "${lines}" >"$LIST"; chown ${ALICE} "$LIST"`;
 const ignored = (setup: string): OwnerCase => ({ setup, outcome: 'ignored' });
 const obeyed = (setup: string): OwnerCase => ({ setup, outcome: 'obeyed' });
