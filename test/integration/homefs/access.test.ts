@@ -1,12 +1,14 @@
 // A host gets no more than the user has at home, and takes only a part of her inotify watches.
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
+import { readText } from '#runtime/linux/read-text.ts';
 import { HomefsRig, type Host } from '../../helpers/homefs-rig.ts';
 
+/** The server may close a file's descriptor meanwhile, which then reads as empty. */
 function watchesOf({ server }: Host): number {
   const directory = `/proc/${server.pid}/fdinfo`;
-  const texts = readdirSync(directory).map((fd) => readFileSync(`${directory}/${fd}`, 'utf8'));
+  const texts = readdirSync(directory).map((fd) => readText(`${directory}/${fd}`));
   return texts.join('').match(/^inotify wd:/gm)?.length ?? 0;
 }
 
