@@ -24,6 +24,20 @@ test.serial('blocked calls do not notice a guard come and go, nor a signal that 
   t.is(await job.output(), 'checked\n');
 });
 
+test.serial('an ignored signal cuts no call short while a guard is still resuming the threads', async (t) => {
+  await using job = await startTraced('blocked job', 'pid');
+  const pid = job.pidOf('blocked');
+  for (let round = 0; round < 200; round++) {
+    await job.release();
+    await job.resume(STRICT);
+    // Each round sends the signal a little later, so some rounds meet the moment.
+    for (const end = performance.now() + round / 20; performance.now() < end; );
+    process.kill(pid, 'SIGWINCH');
+  }
+  job.create('stop');
+  t.is(await job.output(), 'checked\n');
+});
+
 test.serial("a child's exit ends no call of another thread", async (t) => {
   await using job = await startTraced('ignored-signals', 'pid');
   job.create('go');

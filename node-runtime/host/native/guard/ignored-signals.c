@@ -36,6 +36,14 @@ void ignored_on_fork(const struct thread *thread)
 		follow(thread->process);
 }
 
+/* While the main thread is stopped, a signal wakes another thread, and the main thread can still take it first. */
+void ignored_before_resume(void)
+{
+	EACH_THREAD (thread)
+		if (!thread->is_dismissed && thread_has_siblings(thread))
+			thread->followed_until = monotonic_ms() + FOLLOW_MS;
+}
+
 void ignored_on_signal(struct thread *thread, int signal)
 {
 	struct user_regs_struct regs;

@@ -14,6 +14,9 @@ int is_ignored(pid_t tid, int signal);
 /* The thread has made a child process. */
 void ignored_on_fork(const struct thread *thread);
 
+/* All threads are stopped, and are about to be resumed one by one. */
+void ignored_before_resume(void);
+
 /* The thread is stopped before the delivery of this signal. */
 void ignored_on_signal(struct thread *thread, int signal);
 

@@ -95,6 +95,7 @@ static void park_until_exit_of(pid_t pid)
 		;
 	close(exited.fd);
 	orders.freezer = 0;
+	ignored_before_resume();
 	events_unpark(0);
 }
 
@@ -175,6 +176,7 @@ int guard_continue(char **pids)
 	continue_unnoticed(pids);
 	report_ready(parent);
 	watch_check_all();
+	ignored_before_resume();
 	EACH_THREAD (thread) {
 		trace(PTRACE_INTERRUPT, thread->tid, 0, NULL);
 		thread_resume(thread, 0);
