@@ -30,13 +30,14 @@ async function needsOf(process: ProcessFacts, mounts: Mounts): Promise<(HomeNeed
   const env = await readStrings(process.pid, 'environ');
   const first = env.find((variable) => variable.startsWith('PWD=/'))?.slice('PWD='.length) ?? process.cwd;
   const args = commandOf(process).map((argument) => ['arg', argument] as const);
+  const command = [...args, ...env.map((variable) => ['env', variable] as const)];
   const inDirectory = async (cwd: string) => {
-    const records = [...userRecords(process.user), ['cwd', cwd] as const, ...args];
+    const records = [...userRecords(process.user), ['cwd', cwd] as const, ...command];
     const { status, out } = await runShim({ args: ['describe'], records, timeoutMs: TIMEOUT_MS });
-    const known = [['verb', 'run'], ['umask', '0'], ...args, ...env.map((variable) => ['env', variable])];
+    const known = [['verb', 'run'], ['umask', '0'], ...command];
     const text = known.map(([key, value]) => `${key}=${value}\0`).join('') + out;
     const request = status === 0 ? decodeDeputyRequest(Buffer.from(text, 'latin1')) : undefined;
-    const context = { ...mounts, cwd, uid: process.user.uid, isSentAway: false };
+    const context = { ...mounts, cwd, isSentAway: false };
     return request !== undefined && 'run' in request ? findHomeNeeds(request.run, context) : undefined;
   };
   return await Promise.all([...new Set([process.cwd, first])].map(inDirectory));

@@ -1,5 +1,5 @@
 // Finds what a command needs that only its home has, so that the job gives the same result as the plain command.
-import { closeSync, constants, lstatSync, openSync, readlinkSync, readSync, statSync } from 'node:fs';
+import { lstatSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { textOf } from '../base/byte-text.ts';
 import { mountOf, touchedMounts } from '../job/core/home-mounts.ts';
@@ -22,7 +22,6 @@ export interface HomeNeeds {
 /** The circumstances of a request. */
 export interface NeedsContext {
   readonly cwd: string;
-  readonly uid: number;
   readonly followed: readonly HomeMount[];
   readonly unfollowed: readonly UnfollowedMount[];
   /** The user has chosen other members. That choice overrides a mere suspicion. */
@@ -32,16 +31,15 @@ export interface NeedsContext {
 export const WAL_REASON = 'a SQLite database in WAL mode works on only one member at a time';
 const DIRECTORY_LOCK_REASON = 'it may lock a directory, and such a lock holds only on one member';
 const SYSTEM_V_REASON = 'its semaphores, queues and memory exist only on this machine';
-/** See "The Database Header" in SQLite's file format: the write version at this offset is 2 for WAL. */
-const WRITE_VERSION_OFFSET = 18;
-/** A database consists of whole pages, so most other files are not even opened. */
-const MIN_PAGE_BYTES = 512;
 
 /** Both `plumpos run` and a capture decide by this. */
 export function findHomeNeeds(request: RunRequest, context: NeedsContext): HomeNeeds {
   const { argv, env, extras = [] } = request.program;
   const clues = findClues({ cwd: context.cwd, argv, env, lines: request.clues });
-  const databases = findWalDatabases(request.databases, clues.mentioned, context);
+  const databases = request.databases.map((file) => ({
+    path: file,
+    isOpen: inspect(`${file}-shm`, context, () => true) === true,
+  }));
   const inMemory = clues.sharedMemory.map((entry) => ({ ...entry, exists: isPresent(textOf(entry.path)) }));
   const certain = [
     ...touchedMounts(context.unfollowed, pathsOf(context.cwd, request)).filter(({ mfs }) => mfs !== true),
@@ -90,44 +88,6 @@ function isPresent(file: string): boolean {
 function inspect<T>(file: string, { followed }: NeedsContext, use: (opened: string) => T): T | undefined {
   const mount = mountOf(followed, file);
   return mount === undefined || mount.remote === true ? undefined : withFileOn(textOf(mount.path), textOf(file), use);
-}
-
-/**
- * Returns each database once, by its real path, so that jobs which use different links to it still meet.
- * @param known the databases that the deputy has recognised; one that the agent cannot read counts as in WAL mode
- */
-function findWalDatabases(
-  known: readonly string[],
-  mentioned: readonly string[],
-  context: NeedsContext,
-): HomeNeeds['databases'] {
-  const realPathOf = (file: string) =>
-    inspect(file, context, (opened) =>
-      (isInWalMode(opened, context.uid) ?? known.includes(file)) ? readlinkSync(opened, 'latin1') : undefined,
-    );
-  const found = new Set([...known, ...mentioned].flatMap((file) => realPathOf(file) ?? []));
-  return [...found].map((file) => ({ path: file, isOpen: inspect(`${file}-shm`, context, () => true) === true }));
-}
-
-/**
- * The agent is root, so it reads only a file that the user may well be able to read too. Returns undefined if that
- * fails.
- */
-function isInWalMode(file: string, uid: number): boolean | undefined {
-  const status = statSync(file);
-  if (!status.isFile() || status.size === 0 || status.size % MIN_PAGE_BYTES !== 0) return false;
-  if (status.uid !== uid && (status.mode & 0o044) === 0) return false;
-  const header = Buffer.alloc(WRITE_VERSION_OFFSET + 1);
-  let fd: number | undefined;
-  try {
-    fd = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
-    readSync(fd, header);
-  } catch {
-    return undefined;
-  } finally {
-    if (fd !== undefined) closeSync(fd);
-  }
-  return header.toString('latin1', 0, 15) === 'SQLite format 3' && header[WRITE_VERSION_OFFSET] === 2;
 }
 
 /** The paths that the job may use: its directory, program, interpreters, possible file arguments and stdio files. */

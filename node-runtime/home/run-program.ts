@@ -140,7 +140,7 @@ async function startAsAtHome(
   const { spec, options } = start;
   const isSentAway =
     typeof options.where === 'object' || !allowedMembers(deps.members, options).some(({ self }) => self);
-  const needs = findHomeNeeds(request, { cwd: spec.cwd, uid: spec.user.uid, ...mounts, isSentAway });
+  const needs = findHomeNeeds(request, { cwd: spec.cwd, ...mounts, isSentAway });
   const database = deps.databases && placeWithDatabases(deps.databases, deps.members, needs, options);
   for (const note of [...needs.notes, ...(database?.note === undefined ? [] : [database.note])]) say('note', note);
   using _reserved = database && deps.databases?.reserve(database.options.databases, database.options.where);

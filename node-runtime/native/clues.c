@@ -11,8 +11,8 @@
 
 #include "exec.h"
 #include "io.h"
+#include "wal-databases.h"
 
-enum { MIN_PAGE_BYTES = 512 };
 enum { MAX_SCRIPT_BYTES = 128 * 1024, MAX_CLUES = 32, MAX_CLUE_BYTES = 300, LEADING_ARGS = 4, MAX_INSPECTED_ARGS = 32 };
 
 static char **args;
@@ -88,19 +88,6 @@ static int is_clue(const char *line, size_t length)
 	return 0;
 }
 
-/* A database consists of whole pages, so most other files are not even opened. */
-static int is_sqlite(const char *path, const struct stat *state)
-{
-	static const char magic[] = "SQLite format 3";
-	char header[sizeof magic];
-	if (!S_ISREG(state->st_mode) || state->st_size == 0 || state->st_size % MIN_PAGE_BYTES != 0)
-		return 0;
-	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	int matches = read_some(fd, header, sizeof header) == sizeof header && memcmp(header, magic, sizeof magic) == 0;
-	close(fd);
-	return matches;
-}
-
 static void describe_special_files(struct text *request)
 {
 	struct stat state;
@@ -112,12 +99,10 @@ static void describe_special_files(struct text *request)
 			continue;
 		if ((S_ISFIFO(state.st_mode) || S_ISSOCK(state.st_mode)) && realpath(path, real) != NULL)
 			text_record(request, "special=%s", real);
-		else if (is_sqlite(path, &state) && realpath(path, real) != NULL)
-			text_record(request, "database=%s", real);
 	}
 }
 
-void clues_describe(struct text *request)
+void clues_describe(struct text *request, char **env)
 {
 	int count = 0;
 	for (const char *line = script; *line != 0 && count < MAX_CLUES;) {
@@ -129,4 +114,5 @@ void clues_describe(struct text *request)
 		line += length + (line[length] != 0);
 	}
 	describe_special_files(request);
+	describe_wal_databases(request, args, env);
 }

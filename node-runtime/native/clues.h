@@ -12,8 +12,8 @@ int clues_mention(const char *text);
 
 /*
  * Adds a `clue=` record for each line of the script that home/core/clues.ts may find something in, a `special=`
- * record for each argument that is a FIFO or a socket, and a `database=` record for each that is a SQLite database.
+ * record for each argument that is a FIFO or a socket, and the records of wal-databases.h.
  */
-void clues_describe(struct text *request);
+void clues_describe(struct text *request, char **env);
 
 #endif

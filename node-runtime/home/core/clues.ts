@@ -17,8 +17,6 @@ export interface Clues {
   readonly callsFlock: boolean;
   /** It looks up System V semaphores, message queues or shared memory. */
   readonly usesSystemV: boolean;
-  /** What the words and quoted strings of its arguments would name as paths. An argument may be a whole shell command. */
-  readonly mentioned: readonly string[];
   /** The entries of /dev/shm that it names, and whether a whole argument names them. */
   readonly sharedMemory: readonly { readonly path: string; readonly isArgument: boolean }[];
 }
@@ -28,10 +26,8 @@ const MAX_ARGS = 256;
 const MAX_TEXT_BYTES = 32 * 1024;
 /** The maximum number of paths of each kind. */
 const MAX_CLUE_PATHS = 16;
-const MAX_MENTIONED_PATHS = 64;
 
 const SEPARATORS = /[\s'"`;|&()<>=,:?]+/;
-const QUOTED = /'([^']+)'|"([^"]+)"/g;
 const SHARED_MEMORY = /^\/dev\/shm\/[^/]+/;
 const FLOCK =
   /\bflock(?: +(?:-[a-zA-Z]*[wE]|--(?:wait|timeout|conflict-exit-code)) +\S+| +-\S+){0,8} +["']?([^\s'"`;|&()<>]{1,4096})/g;
@@ -43,7 +39,6 @@ export function findClues({ cwd, argv, env, lines }: CommandText): Clues {
   const command = args.join(' ').slice(0, MAX_TEXT_BYTES);
   const text = `${command}\n${lines.join('\n').slice(0, MAX_TEXT_BYTES)}`;
   const words = text.split(SEPARATORS);
-  const quoted = [...command.matchAll(QUOTED)].map(([, single, double]) => single ?? double ?? '');
   const files = (names: readonly string[]) =>
     names.slice(0, MAX_ARGS).flatMap((name) => resolved(name, cwd, env) ?? []);
   const values = args.map((arg) => (arg.startsWith('-') ? arg.slice(arg.indexOf('=') + 1) : arg));
@@ -54,7 +49,6 @@ export function findClues({ cwd, argv, env, lines }: CommandText): Clues {
     locked: distinct(files([...text.matchAll(FLOCK)].map(([, name = '']) => name))),
     callsFlock: /\bflock ?\(/.test(text),
     usesSystemV: SYSTEM_V.test(text),
-    mentioned: distinct(files([...command.split(SEPARATORS), ...quoted].filter(mayBePath)), MAX_MENTIONED_PATHS),
     sharedMemory: inMemory([...named, ...words, ...variables]).map((entry) => ({
       path: entry,
       isArgument: named.includes(entry),
@@ -72,10 +66,6 @@ function resolved(name: string, cwd: string, env: readonly string[]): string | u
   return /[$*{]/.test(expanded) || expanded.length > 2048 ? undefined : path.resolve(cwd, expanded);
 }
 
-function mayBePath(word: string): boolean {
-  return /^[^-]/.test(word) && !/^[\d.]+$/.test(word);
-}
-
-function distinct(paths: readonly string[], maximum = MAX_CLUE_PATHS): string[] {
-  return [...new Set(paths)].slice(0, maximum);
+function distinct(paths: readonly string[]): string[] {
+  return [...new Set(paths)].slice(0, MAX_CLUE_PATHS);
 }

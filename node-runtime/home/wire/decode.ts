@@ -59,7 +59,7 @@ export interface RunRequest {
   readonly clues: readonly string[];
   /** The FIFOs and sockets among the arguments. */
   readonly specials: readonly string[];
-  /** The SQLite databases among the arguments, whatever their names are. */
+  /** The real paths of the SQLite databases in WAL mode that the command names (native/wal-databases.c). */
   readonly databases: readonly string[];
   /** The inherited descriptors that the deputy left out, because they cannot follow the job to where it was sent. */
   readonly dropped: readonly number[];

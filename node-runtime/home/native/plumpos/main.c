@@ -162,7 +162,7 @@ static int run_deputy(char *options, char **program)
 		starter_notify(starter, 0);
 		return run_here(program);
 	}
-	clues_describe(&request);
+	clues_describe(&request, environ);
 	services_describe(&request);
 	describe_process(&request);
 	files_describe(program[0], &request);

@@ -18,6 +18,6 @@ int describe_command(struct spec *spec, char **args)
 	if (chdir(spec->cwd) < 0)
 		return 0;
 	clues_read(spec->args.at);
-	clues_describe(&records);
+	clues_describe(&records, spec->env.at);
 	return records.failed || write_all(STDOUT_FILENO, records.bytes, records.length) < 0;
 }

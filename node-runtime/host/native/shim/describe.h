@@ -4,7 +4,7 @@
 
 #include "spec.h"
 
-/* Prints the records of common/clues.h for the `arg=` records. It acts as the user, in `cwd=`. */
+/* Prints the records of native/clues.h for the `arg=` and `env=` records. It acts as the user, in `cwd=`. */
 int describe_command(struct spec *spec, char **args);
 
 #endif

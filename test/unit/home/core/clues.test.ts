@@ -11,12 +11,6 @@ test('the paths that flock locks are found behind its options, with exported var
   t.deepEqual(cluesOf(['./flocking', 'flock.csv', '--flock-size=9']).locked, []);
 });
 
-test('the possible paths inside a shell command are found, whatever their names are', (t) => {
-  const { mentioned } = cluesOf(['/bin/sh', '-c', 'fit --db=../a.dat 0.5 "$1" ~/b >out.$1']);
-  t.deepEqual(mentioned, ['/bin/sh', '/work/fit', '/a.dat', '/home/alice/b']);
-  t.true(cluesOf(['sh', '-c', 'fit "my results" >log']).mentioned.includes('/work/my results'));
-});
-
 test('an entry of /dev/shm is found in an argument, a script or a variable', (t) => {
   t.deepEqual(cluesOf(['tool', '--in=/dev/shm/a/b', 'cat /dev/shm/c'], [], ['X=/dev/shm/d']).sharedMemory, [
     { path: '/dev/shm/a', isArgument: true },
