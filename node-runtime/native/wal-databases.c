@@ -123,12 +123,11 @@ void describe_wal_databases(struct text *request, char **program, char **env)
 	size_t budget = MAX_TEXT_BYTES;
 	for (int i = 1; i < MAX_ARGS && program[i] != NULL; i++) {
 		const char *arg = program[i];
-		const char *value = *arg == '-' && strchr(arg, '=') != NULL ? strchr(arg, '=') + 1 : arg;
-		try_path(&search, value);
-		if (strpbrk(value, SEPARATORS) == NULL && strpbrk(value, "$~") == NULL)
+		try_path(&search, *arg == '-' && strchr(arg, '=') != NULL ? strchr(arg, '=') + 1 : arg);
+		if (strpbrk(arg, SEPARATORS) == NULL && strpbrk(arg, "$~") == NULL)
 			continue;
-		size_t length = strnlen(value, budget);
-		try_words(&search, value, length);
+		size_t length = strnlen(arg, budget);
+		try_words(&search, arg, length);
 		budget -= length;
 	}
 }
