@@ -116,6 +116,13 @@ test.serial('a job whose input is aborted fails, unless it has stopped reading b
   };
   t.regex(await run('cat'), /^two\nplumpos run: could not read all input of the job: Connection reset by peer\n1\n$/m);
   t.is(await run('true'), 'plumpos run: started\n0\n');
+  t.is((await run('cat; sleep 1 &')).match(/could not read/g)?.length, 1);
+});
+
+test.serial('a job succeeds with a stdin that is not for reading', async (t) => {
+  const withSocket = `perl -MSocket -e 'socket(my $s, AF_INET, SOCK_STREAM, 0); open(STDIN, "<&", $s); exec @ARGV'`;
+  t.is((await rig.sh(`${withSocket} plumpos run sleep 0.2`)).status, 0);
+  t.is((await rig.sh('{ plumpos run sleep 0.2 <&1; echo $?; } | cat')).stdout.toString(), '0\n');
 });
 
 test.serial('a directory as stdin fails only a program that reads it', async (t) => {

@@ -100,6 +100,15 @@ static void skip(struct input *input, int fd)
 	is_short |= n == 0 || (n < 0 && errno != EAGAIN);
 }
 
+/* No data is lost if a terminal has hung up, or if the descriptor is not for reading, like a listening socket. */
+static int is_plain_end(const struct source *source, int error)
+{
+	if (error == EIO)
+		return local_is_kind(source->fd, S_IFCHR);
+	return source->ring.end == 0 && (error == ENOTCONN || error == EINVAL || error == EBADF) &&
+	       !local_is_kind(source->fd, S_IFREG);
+}
+
 void inputs_read(int channel)
 {
 	struct source *source = &sources[channel];
@@ -114,8 +123,7 @@ void inputs_read(int channel)
 	if (n > 0 || (n < 0 && (errno == EAGAIN || errno == EINTR)))
 		return;
 	int error = n < 0 ? errno : 0;
-	/* A terminal that has hung up is at its end. */
-	if (error != EIO || !local_is_kind(source->fd, S_IFCHR)) {
+	if (!is_plain_end(source, error)) {
 		inputs[channel].error = error;
 		inputs[channel].failed_at = source->ring.end;
 	}

@@ -16,8 +16,8 @@ int inputs_wanted(int channel);
 void inputs_read(int channel);
 
 /*
- * Returns the read error of an input that the job has read up to that error, or 0. The job's pipe cannot carry the
- * error, so the job sees an ordinary end of file there.
+ * Returns the read error of an input of which the job has taken all bytes before that error, or 0. The job's pipe
+ * cannot carry the error, so the job sees an ordinary end of file there.
  */
 int inputs_error(void);
 
