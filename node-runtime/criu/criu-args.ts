@@ -23,7 +23,7 @@ export interface RestoreRequest {
 
 /** The name of the job's network namespace in its images. */
 const NET = 'jobnet';
-/** CRIU's own comparison of CPUs knows neither hints nor adapted jobs. Home applies the rules of docs/internals/cpus.md. */
+/** CRIU's own comparison of CPUs knows neither hints nor adapted jobs. Home decides (docs/internals/cpus.md). */
 const CPU_CHECK = '--cpu-cap=none';
 const COMMON = `-v2 --manage-cgroups=ignore --tcp-established --file-locks --ghost-limit ${GHOST_LIMIT_MB}M --leave-stopped`;
 

@@ -1,4 +1,4 @@
-// The rules that decide whether a running job can migrate from one CPU to another. docs/internals/cpus.md explains them.
+// The rules that decide whether a running job can migrate from one CPU to another. See docs/internals/cpus.md.
 import { type CpuModel, UNKNOWN_MODEL } from './cpu-model.ts';
 
 /** The area into which XSAVE writes the vector registers on a member. */

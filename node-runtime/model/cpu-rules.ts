@@ -1,4 +1,5 @@
-// The rules for a job that is adapted to an unlike CPU: which code keeps it from which target. See docs/internals/cpus.md.
+// The rules for a job that is adapted to an unlike CPU: which code keeps it from which target.
+// See docs/internals/cpus.md.
 import { type CpuFacts, isSameLayout, missingFeatures } from './cpu-compatibility.ts';
 
 /** A member's CPU, or what a job has seen of CPUs. */
