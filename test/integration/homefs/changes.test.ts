@@ -69,6 +69,8 @@ memory = mmap.mmap(os.open('f', os.O_RDWR), 0)
 memory[4_000_000:4_000_004] = b'data'
 print(flush=True)
 input()`;
+    // The page must stay dirty during the copy. Without a minimum share of the cache, Linux 6.12 writes it after 5 s.
+    await rig.asRoot('echo 1 >/sys/class/bdi/$(mountpoint -d one)/min_ratio');
     // A child of the program would close the file, which writes the mapping home.
     const script = `cd $A; rm -f f; truncate -s 8M $H/f; stat f >/dev/null; coproc python3 -c "${program}"
       read <&\${COPROC[0]}; ${copy}; echo >&\${COPROC[1]}; wait; tr -d '\\0' <copy`;
