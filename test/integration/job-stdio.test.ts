@@ -122,7 +122,9 @@ test.serial('a job whose input is aborted fails, unless it has stopped reading b
 test.serial('a job succeeds with a stdin that is not for reading', async (t) => {
   const withSocket = `perl -MSocket -e 'socket(my $s, AF_INET, SOCK_STREAM, 0); open(STDIN, "<&", $s); exec @ARGV'`;
   t.is((await rig.sh(`${withSocket} plumpos run sleep 0.2`)).status, 0);
-  t.is((await rig.sh('{ plumpos run sleep 0.2 <&1; echo $?; } | cat')).stdout.toString(), '0\n');
+  // The deputy tries to read the write end of a pipe only when that pipe has no reader.
+  const withPipe = `perl -MPOSIX -e 'pipe(my $r, my $w); close($r); POSIX::dup2(fileno($w), 0); exec @ARGV'`;
+  t.is((await rig.sh(`${withPipe} plumpos run sleep 0.2`)).status, 0);
 });
 
 test.serial('a directory as stdin fails only a program that reads it', async (t) => {
