@@ -1,5 +1,6 @@
 // The real balancer for a cluster of one. It measures the jobs, and ignores all other load on this machine.
 import { OPEN_KNOBS } from '#runtime/balance/core/knobs.ts';
+import { BALANCE } from '#runtime/balance/core/settings.ts';
 import { readGuests } from '#runtime/balance/guest-readings.ts';
 import { cpuTimes } from '#runtime/balance/linux/cpu-times.ts';
 import { MemberBalance } from '#runtime/balance/member-balance.ts';
@@ -10,6 +11,8 @@ import { DECAY } from '#runtime/model/decay.ts';
 import type { NodeView } from '#runtime/model/member.ts';
 
 export function loneBalance(self: NodeView, cpus: number, guests: () => readonly Guest[], clock: Clock, log: Log) {
+  // A queued job normally starts after 30 s even without a slot. An emulated PC can take that long to list it twice.
+  Object.assign(BALANCE, { stallMs: 3_600_000 });
   const { waits } = cpuTimes();
   return new MemberBalance({
     self: self.overlay,
