@@ -73,6 +73,7 @@ function silenceOf(deps: JobsDeps): (member: string) => number {
     if (liveness.statusOf(member) !== 'there') return Number.POSITIVE_INFINITY;
     const view = listed.find(({ overlay }) => overlay === member);
     if (view?.state === 'alive') liveness.heard(member);
+    else liveness.asked(member);
     return view?.state === 'alive' ? view.silentMs : liveness.silentMs(member);
   };
 }

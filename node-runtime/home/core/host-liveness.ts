@@ -1,4 +1,4 @@
-// Tracks when each member last answered this home, and detects members that have rebooted or left.
+// Tracks how long each member has left this home without an answer, and detects members that have rebooted or left.
 import type { Clock } from '../../base/clock.ts';
 import type { NodeView } from '../../model/member.ts';
 
@@ -25,7 +25,8 @@ const SILENT_MS = 5000;
 
 export class HostLiveness {
   readonly #clock: Clock;
-  readonly #heard = new Map<string, number>();
+  /** The time of the first request to each member since its last answer. */
+  readonly #asked = new Map<string, number>();
   readonly #heardLate = new Map<string, number>();
   readonly #memory: MemberMemory;
   readonly #current: () => readonly NodeView[];
@@ -43,8 +44,12 @@ export class HostLiveness {
     this.hasEarlierAgent = this.#seen.size > 0;
   }
 
+  asked(member: string): void {
+    if (!this.#asked.has(member)) this.#asked.set(member, this.#clock.now());
+  }
+
   heard(member: string): void {
-    this.#heard.set(member, this.#clock.now());
+    this.#asked.delete(member);
     this.#heardLate.delete(member);
   }
 
@@ -53,18 +58,16 @@ export class HostLiveness {
     this.#heardLate.set(member, this.#clock.now());
   }
 
-  /** The time since the member's last answer, including late ones. */
+  /** Like {@link silentMs}, but a late answer restarts the count. */
   unresponsiveMs(member: string): number {
     const late = this.#heardLate.get(member);
     return late === undefined ? this.silentMs(member) : this.#clock.now() - late;
   }
 
-  /** The time since the member's last timely answer. If it has never answered, this counts from the first call. */
+  /** How long home has waited for a timely answer. A member that home has not asked anything is not silent. */
   silentMs(member: string): number {
-    const last = this.#heard.get(member);
-    if (last !== undefined) return this.#clock.now() - last;
-    this.heard(member);
-    return 0;
+    const since = this.#asked.get(member);
+    return since === undefined ? 0 : this.#clock.now() - since;
   }
 
   answers(member: string): boolean {

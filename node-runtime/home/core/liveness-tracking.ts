@@ -1,16 +1,18 @@
 // Wraps the requests to a host so that every answer counts as a sign that the host is alive.
 import { PlumpError } from '../../base/errors.ts';
 import type { HostOps } from '../../model/guest-ops.ts';
+import type { HostLiveness } from './host-liveness.ts';
 
-/** Calls `heard` after each answer from the host, including error answers. */
-export function withLivenessTracking(ops: HostOps, heard: () => void): HostOps {
+/** Records each request to the member and each answer, including error answers. */
+export function withLivenessTracking(ops: HostOps, member: string, liveness: HostLiveness): HostOps {
   const track = async <T>(answer: Promise<T>): Promise<T> => {
+    liveness.asked(member);
     try {
       const value = await answer;
-      heard();
+      liveness.heard(member);
       return value;
     } catch (error) {
-      if (error instanceof PlumpError && error.code !== 'PLUMP_UNREACHABLE') heard();
+      if (error instanceof PlumpError && error.code !== 'PLUMP_UNREACHABLE') liveness.heard(member);
       throw error;
     }
   };

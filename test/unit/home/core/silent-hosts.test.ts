@@ -1,5 +1,6 @@
 // A home in a simulated cluster whose hosts fall silent, answer too late or return.
 import test from 'ava';
+import { leaveLane, runPlain } from '../../../helpers/move-room/lane-steps.ts';
 import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
 import { endOf, hasEnded } from '#runtime/job/core/job-state.ts';
 
@@ -82,4 +83,26 @@ test('a host that returns after its job was lost has its copy removed', async (t
   await room.clock.passGently(60_000);
   t.deepEqual(room.copies(), []);
   t.deepEqual([...room.kernel.access.values()], []);
+});
+
+for (const where of ['home', 'n1'])
+  test(`a job starts slowly in an old lane on ${where}, and its idle host does not count as silent`, async (t) => {
+    const room = new MoveRoom();
+    room.settings = { ...room.settings, lingerMs: 30_000 };
+    await leaveLane(room, where);
+    await room.clock.passGently(20_000);
+    room.member(where).host.faults.push({ on: 'start', what: 'is slow' });
+    const job = await runPlain(room, where, { pid: 4001, lostTtlMs: 5000 });
+    t.deepEqual(room.member(where).host.lanes.used, [job.id]);
+    t.is(room.home.view(job).state, 'running');
+  });
+
+test('a lost-ttl below the interval of the polls ends a job only when its host stops answering', async (t) => {
+  const room = new MoveRoom();
+  const job = await room.run('n1', { lostTtlMs: 1000 });
+  await room.clock.passGently(20_000);
+  t.is(endOf(job), undefined);
+  room.cut('home', 'n1');
+  await room.clock.passGently(5000);
+  t.is(endOf(job)?.status, 125);
 });
