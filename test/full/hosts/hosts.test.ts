@@ -5,11 +5,23 @@ import { settled } from '../../helpers/faulty-move/blows.ts';
 import { COUNTER, expectedCounterOutput } from '../../helpers/job-output.ts';
 import { jobFile, script } from '../../helpers/job-scripts.ts';
 import { disksForHome, migrate, onlyJob } from '../../helpers/jobs-room.ts';
+import type { Ended } from '../../helpers/lab.ts';
 import { labWithDisks, testDisksUnchanged, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
 import { leftOver } from '../../helpers/left-over.ts';
 
 const { lab, disks } = labWithDisks();
 const asAlice = (text: string) => lab.as('head', 'alice', text);
+
+/** Waits until the job has created the file. @throws with the job's stderr if the job ends first, and on timeout */
+async function untilCreated(file: string, job: Promise<Ended>): Promise<void> {
+  let end: Ended | undefined;
+  void job.then((result) => (end = result));
+  const exists = async () => {
+    if (end !== undefined) throw new Error(`the job ended early with ${end.status}: ${end.stderr}`);
+    return (await asAlice(`test -e ${file}`)).status === 0;
+  };
+  await lab.until(exists, Boolean);
+}
 
 test.serial('plumpos all runs a command on every member and prefixes each line with its name', async (t) => {
   const { status, stdout, stderr } = await asAlice('plumpos all -- cat /proc/sys/kernel/random/boot_id');
@@ -38,7 +50,7 @@ test.serial('a host kills a guest whose home is lost, even when the guest has un
   await lab.answer('head', '/v1/ctl', { body: { orphanTtlSeconds: 10 } });
   const program = 'open F, q(>orphan); syswrite F, q(words) while sleep 1';
   const job = asAlice(`plumpos run --on n2 --lost-ttl 5s perl -e '${program}'`);
-  await asAlice('until [ -e orphan ]; do sleep 0.2; done');
+  await untilCreated('orphan', job);
   await lab.answer('head', '/v1/ctl', { body: { orphanTtlSeconds: 900 } });
   await lab.ok('cut', 'n2');
   const left = await leftOver(lab, { nodes: ['n2'] });
@@ -65,7 +77,7 @@ test.serial(
     await using _ = await fullDisk();
     const wait = 'until [ -e ends ]; do sleep 0.5; done';
     const job = asAlice(`plumpos run --on n1 -- sh -c 'echo words >disk/note; touch wrote; ${wait}'`);
-    await asAlice('until [ -e wrote ]; do sleep 0.2; done');
+    await untilCreated('wrote', job);
     const { pid = 0 } = (await onlyJob(lab, 60)) ?? {};
     const other = await asAlice("plumpos run --on n1 -- sh -c 'echo words >elsewhere'");
     const move = await migrate(lab, pid, 'n2');
@@ -107,11 +119,7 @@ test.serial("a symbolic link swapped in before a migration does not reach the ta
   const before = await changed();
   const job = asAlice('rm -rf led held stop; plumpos run --home python3 led-away.py');
   const { pid = 0 } = (await onlyJob(lab, 60)) ?? {};
-  await lab.until(
-    () => asAlice('test -e held'),
-    ({ status }) => status === 0,
-    60,
-  );
+  await untilCreated('held', job);
   await asAlice('rmdir led; ln -s /proc/1/root/etc led');
   const { stderr } = await migrate(lab, pid, 'n1');
   t.is(await changed(), before, stderr);
