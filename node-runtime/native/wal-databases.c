@@ -113,6 +113,9 @@ static void try_words(struct search *search, const char *text, size_t length)
 		if (closing != NULL)
 			try_word(search, at + 1, (size_t)(closing - at - 1));
 		try_word(search, at, word);
+		/* In the URL sqlite:///a.db, the path is relative. */
+		if (strncmp(at, ":///", 4) == 0)
+			try_word(search, at + 4, strcspn(at + 4, SEPARATORS));
 		at += word > 0 ? word : 1;
 	}
 }

@@ -62,7 +62,8 @@ test.serial('a WAL database inside a shell command is found by its content, and 
   }
   await rig.sh('ln -s "my results" link');
   const manyWords = Array.from({ length: 500 }, (_, index) => `in${index}`).join(' ');
-  const commands = ['fit "my results" >log', '-d link -n=3', 'fit --db=$PWD/link', `fit ${manyWords} sqlite:link`];
+  const urls = [`fit ${manyWords} sqlite:link`, 'sqlite:///link', '--storage=sqlite:///$PWD/link?timeout=9'];
+  const commands = ['fit "my results" >log', '-d link -n=3', 'fit --db=$PWD/link', ...urls];
   for (const command of commands)
     t.regex(await whyOf('', `'${command}'`), /it uses \S+\/my results: a SQLite database in WAL mode/, command);
 });
