@@ -109,8 +109,10 @@ int source_frame(struct source *source, const struct stream_frame *frame)
 
 int sink_frame(struct sink *sink, const struct stream_frame *frame)
 {
-	if (frame->type == STREAM_END && frame->length == 0 && frame->offset == sink->ring.end) {
+	if (frame->type == STREAM_END && frame->length <= 1 && frame->offset == sink->ring.end) {
 		sink->ended = 1;
+		if (frame->length == 1)
+			sink->error = frame->payload[0];
 		return 0;
 	}
 	if (frame->type != STREAM_DATA || ring_put(&sink->ring, frame->offset, frame->payload, frame->length) < 0)
@@ -159,7 +161,7 @@ void source_pump(struct source *source, struct stream *stream, uint8_t channel)
 		source->sent += length;
 	}
 	if (source->ended && !source->end_sent && source->sent == source->ring.end)
-		source->end_sent = stream_send(stream, STREAM_END, channel, source->sent, NULL, 0);
+		source->end_sent = stream_send(stream, STREAM_END, channel, source->sent, &source->error, source->error != 0);
 }
 
 void sink_pump(struct sink *sink, struct stream *stream, uint8_t channel)

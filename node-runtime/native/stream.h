@@ -14,7 +14,7 @@
 enum stream_type {
 	/* In both directions; arg is the channel. */
 	STREAM_DATA = 'D',
-	STREAM_END = 'F',    /* end of the channel at this offset */
+	STREAM_END = 'F',    /* end of the channel at this offset; an optional byte is the errno that caused it */
 	STREAM_TAKEN = 'A',  /* acknowledges that all bytes before offset were delivered */
 	STREAM_CLOSED = 'C', /* the reader is gone, so further writes raise SIGPIPE */
 	/*
@@ -27,7 +27,8 @@ enum stream_type {
 	/*
 	 * The deputy of a job that can be resumed sends this before its hello. In the answer, offset is the number of the
 	 * shim's last connection, and each channel has four u64le, of which the first is the acknowledged offset. The others
-	 * are an output's digest there (digest.h), or the offset that an input expects next, whether it is over, and 0.
+	 * are an output's digest there (digest.h), or the offset that an input expects next, whether it is over, and 1 plus
+	 * the errno that ended it. The shim of an earlier release has 0 in the last place, and accepts no errno in END.
 	 */
 	STREAM_POSITION = 'P',
 	/* Deputy to shim. */
@@ -132,6 +133,7 @@ struct source {
 	int fd; /* -1 once reading has ended */
 	uint64_t sent;
 	int ended, end_sent;
+	uint8_t error; /* the errno that END carries, or 0 */
 	int more; /* the ring filled up, so the rest of the last line is still unread */
 	int drained; /* the descriptor was drained after the program exited */
 };
@@ -142,6 +144,7 @@ struct sink {
 	int fd; /* -1 once the reader is gone */
 	uint64_t taken, acked;
 	int ended;
+	uint8_t error; /* the errno that END has carried, or 0 */
 	int closed, closed_sent;
 };
 

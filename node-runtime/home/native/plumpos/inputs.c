@@ -22,6 +22,7 @@ static struct input {
 	uint64_t to_skip;
 	int error;          /* the error that ended it */
 	uint64_t failed_at; /* the number of bytes before that error */
+	int has_old_shim;   /* it rejects an end with an error */
 } inputs[CHANNELS];
 
 static int is_short;
@@ -73,17 +74,18 @@ static ssize_t peek(struct source *source)
 	return all;
 }
 
-int inputs_skip(int channel, uint64_t bytes, int is_over)
+int inputs_resume(int channel, struct saved_input saved)
 {
 	struct input *input = &inputs[channel];
-	if (is_over) {
-		*input = (struct input){ .start = -1 };
+	if (saved.is_over) {
+		*input = (struct input){ .start = -1, .error = saved.error > 0 ? saved.error : 0, .failed_at = saved.bytes };
 		sources[channel].fd = -1;
 		return 0;
 	}
-	input->to_skip = bytes;
-	input->is_peeked &= bytes == 0;
-	return bytes > 0 && (!input->is_open || isatty(input->fd)) ? -1 : 0;
+	input->has_old_shim = saved.error < 0;
+	input->to_skip = saved.bytes;
+	input->is_peeked &= saved.bytes == 0;
+	return saved.bytes > 0 && (!input->is_open || isatty(input->fd)) ? -1 : 0;
 }
 
 int inputs_are_short(void)
@@ -126,6 +128,8 @@ void inputs_read(int channel)
 	if (!is_plain_end(source, error)) {
 		inputs[channel].error = error;
 		inputs[channel].failed_at = source->ring.end;
+		/* The shim stores the error, so that a checkpoint has it for the next deputy. */
+		source->error = inputs[channel].has_old_shim ? 0 : (uint8_t)error;
 	}
 	source->ended = 1;
 	source->fd = -1;

@@ -21,11 +21,18 @@ void inputs_read(int channel);
  */
 int inputs_error(void);
 
+/* The state of an input in a checkpoint. */
+struct saved_input {
+	uint64_t bytes; /* the job has got this many */
+	int is_over;
+	int error; /* the read error that ended it, 0, or -1 if the job's shim cannot store one */
+};
+
 /*
- * Skips the first bytes of the input, which a resumed job has already got. If the job's input `is_over`, nothing is
- * read at all. Returns -1 if the descriptor cannot have these bytes.
+ * Skips the first bytes of the input, which a resumed job has already got. If the job's input is over, nothing is read
+ * at all. Returns -1 if the descriptor cannot have these bytes.
  */
-int inputs_skip(int channel, uint64_t bytes, int is_over);
+int inputs_resume(int channel, struct saved_input saved);
 
 /* Whether an input has ended before the bytes to skip. */
 int inputs_are_short(void);

@@ -51,13 +51,14 @@ int rewind_serve_inputs(const struct job *job, int is_connected)
 static int move_input(int channel, const unsigned char *at, int begins)
 {
 	uint64_t taken = get_u64le(at), wanted = get_u64le(at + 8);
+	struct saved_input saved = { wanted, get_u64le(at + 16) != 0, (uint8_t)get_u64le(at + 24) - 1 };
 	if (wanted < taken || wanted - taken > sources[channel].ring.size)
 		return refuse("its host reported an invalid position");
 	if (channel == CHANNEL_SIGNALS)
 		signals_rewind(&sources[channel], wanted);
 	else if (!begins && replay_rewind(channel, taken, wanted) < 0)
 		return refuse("the input that it needs again could not be kept");
-	else if (begins && channel != CHANNEL_KEYS && inputs_skip(channel, wanted, get_u64le(at + 16) != 0) < 0)
+	else if (begins && channel != CHANNEL_KEYS && inputs_resume(channel, saved) < 0)
 		return refuse(SAME_INPUT);
 	else if (begins)
 		replay_begin(channel, taken, wanted);

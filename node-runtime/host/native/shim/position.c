@@ -17,7 +17,7 @@ static void put_position(unsigned char *at, int channel)
 	put_u64le(at, sends ? sources[channel].ring.base : sink->taken);
 	put_u64le(at + 8, sends ? digest->hash : sink->ring.end);
 	put_u64le(at + 16, sends ? digest->lines : (uint64_t)(sink->ended || sink->fd < 0));
-	put_u64le(at + 24, digest->column);
+	put_u64le(at + 24, sends ? digest->column : 1u + sink->error);
 }
 
 void position_send(struct stream *stream)
