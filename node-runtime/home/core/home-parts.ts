@@ -24,7 +24,7 @@ export type Uses<Name extends keyof HomeParts> = Readonly<Pick<HomeParts, Name>>
 export function createHomeParts(given: HomeDeps, recovered: readonly Job[], hooks: readonly JobHook[]) {
   const { clock, event, members, settings } = given;
   const liveness = new HostLiveness(clock, given.memory, () => given.members());
-  const host = (member: string) => withLivenessTracking(given.host(member), member, liveness);
+  const host = (member: string) => withLivenessTracking(given.host(member), () => liveness.heard(member));
   const onJournalError = (error: unknown) => event('job.journal', `cannot update the job journal: ${messageOf(error)}`);
   const table = new JobTable(given.journal, recovered, onJournalError);
   const isAlive = (member: string) => members().some(({ overlay, state }) => overlay === member && state === 'alive');

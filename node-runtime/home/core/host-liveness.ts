@@ -25,7 +25,7 @@ const SILENT_MS = 5000;
 
 export class HostLiveness {
   readonly #clock: Clock;
-  /** The time of the first request to each member since its last answer. */
+  /** The time of the first poll of each member since its last answer. */
   readonly #asked = new Map<string, number>();
   readonly #heardLate = new Map<string, number>();
   readonly #memory: MemberMemory;
@@ -48,6 +48,11 @@ export class HostLiveness {
     if (!this.#asked.has(member)) this.#asked.set(member, this.#clock.now());
   }
 
+  /** Ends the silence of all other members, because home no longer waits for them. */
+  pollsOnly(members: ReadonlySet<string>): void {
+    for (const member of this.#asked.keys()) if (!members.has(member)) this.#asked.delete(member);
+  }
+
   heard(member: string): void {
     this.#asked.delete(member);
     this.#heardLate.delete(member);
@@ -60,11 +65,11 @@ export class HostLiveness {
 
   /** Like {@link silentMs}, but a late answer restarts the count. */
   unresponsiveMs(member: string): number {
-    const late = this.#heardLate.get(member);
-    return late === undefined ? this.silentMs(member) : this.#clock.now() - late;
+    const late = this.#heardLate.get(member) ?? Number.NEGATIVE_INFINITY;
+    return Math.min(this.silentMs(member), this.#clock.now() - late);
   }
 
-  /** How long home has waited for a timely answer. A member that home has not asked anything is not silent. */
+  /** How long home has waited for a timely answer. A member that home does not poll is not silent. */
   silentMs(member: string): number {
     const since = this.#asked.get(member);
     return since === undefined ? 0 : this.#clock.now() - since;

@@ -1,18 +1,16 @@
 // Wraps the requests to a host so that every answer counts as a sign that the host is alive.
 import { PlumpError } from '../../base/errors.ts';
 import type { HostOps } from '../../model/guest-ops.ts';
-import type { HostLiveness } from './host-liveness.ts';
 
-/** Records each request to the member and each answer, including error answers. */
-export function withLivenessTracking(ops: HostOps, member: string, liveness: HostLiveness): HostOps {
+/** Calls `heard` after each answer from the host, including error answers. */
+export function withLivenessTracking(ops: HostOps, heard: () => void): HostOps {
   const track = async <T>(answer: Promise<T>): Promise<T> => {
-    liveness.asked(member);
     try {
       const value = await answer;
-      liveness.heard(member);
+      heard();
       return value;
     } catch (error) {
-      if (error instanceof PlumpError && error.code !== 'PLUMP_UNREACHABLE') liveness.heard(member);
+      if (error instanceof PlumpError && error.code !== 'PLUMP_UNREACHABLE') heard();
       throw error;
     }
   };

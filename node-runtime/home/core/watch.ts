@@ -64,7 +64,9 @@ export class HostWatch implements JobHook {
     liveness.see(this.#home.members());
     this.#mayHaveGuests ||= table.all().length > 0;
     if (!this.#mayHaveGuests) return;
-    for (const member of this.#membersToPoll()) void this.#poll(member);
+    const members = this.#membersToPoll();
+    liveness.pollsOnly(members);
+    for (const member of members) void this.#poll(member);
     for (const job of table.live()) if (isOwnedByHost(job)) this.#checkHost(job);
     // A migration removes its own stale copies. The source's is marked before the commit, which may yet fail.
     for (const job of table.all()) if (job.staleCopies.length > 0 && moveOf(job) === undefined) void this.#reap(job);
@@ -83,6 +85,7 @@ export class HostWatch implements JobHook {
   }
 
   async #poll(member: string): Promise<void> {
+    this.#home.liveness.asked(member);
     if (this.#polling.has(member)) return;
     this.#polling.add(member);
     const polledAt = this.#home.clock.now();

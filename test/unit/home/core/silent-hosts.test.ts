@@ -1,6 +1,6 @@
 // A home in a simulated cluster whose hosts fall silent, answer too late or return.
-import test from 'ava';
-import { leaveLane, runPlain } from '../../../helpers/move-room/lane-steps.ts';
+import test, { type ExecutionContext } from 'ava';
+import { exit, leaveLane, runPlain } from '../../../helpers/move-room/lane-steps.ts';
 import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
 import { endOf, hasEnded } from '#runtime/job/core/job-state.ts';
 
@@ -85,17 +85,51 @@ test('a host that returns after its job was lost has its copy removed', async (t
   t.deepEqual([...room.kernel.access.values()], []);
 });
 
+function roomWithLanes(): MoveRoom {
+  const room = new MoveRoom();
+  room.settings = { ...room.settings, lingerMs: 60_000 };
+  return room;
+}
+
+/** The start takes so long that home checks the host many times before it is answered. */
+async function expectSlowStartInLane(t: ExecutionContext, room: MoveRoom, where: string): Promise<void> {
+  const { host } = room.member(where);
+  host.faults.push({ on: 'start', what: 'is slow' });
+  const job = await runPlain(room, where, { pid: 4002, lostTtlMs: 1000 });
+  t.deepEqual([host.lanes.used, room.home.view(job).state], [[job.id], 'running']);
+}
+
 for (const where of ['home', 'n1'])
-  test(`a job starts slowly in an old lane on ${where}, and its idle host does not count as silent`, async (t) => {
-    const room = new MoveRoom();
-    room.settings = { ...room.settings, lingerMs: 30_000 };
+  test(`the time in which ${where} had no job does not count as silence`, async (t) => {
+    const room = roomWithLanes();
     await leaveLane(room, where);
     await room.clock.passGently(20_000);
-    room.member(where).host.faults.push({ on: 'start', what: 'is slow' });
-    const job = await runPlain(room, where, { pid: 4001, lostTtlMs: 5000 });
-    t.deepEqual(room.member(where).host.lanes.used, [job.id]);
-    t.is(room.home.view(job).state, 'running');
+    await expectSlowStartInLane(t, room, where);
   });
+
+test("a slow restore does not count as its target's silence", async (t) => {
+  const room = roomWithLanes();
+  await leaveLane(room, 'n1');
+  const job = await room.run('n2', { pid: 5000 });
+  const { host } = room.member('n1');
+  host.faults.push({ on: 'restore', what: 'is slow' });
+  room.home.move(job, { member: host.overlay }).catch(() => {});
+  await room.clock.passGently(12_000);
+  t.is(job.state.name, 'migrating');
+  await expectSlowStartInLane(t, room, 'n1');
+});
+
+test("a late answer after a host's last job does not begin a silence", async (t) => {
+  const room = roomWithLanes();
+  const job = await runPlain(room, 'n1');
+  room.member('n1').lateMs = 20_000;
+  await room.clock.passGently(8500);
+  room.member('n1').lateMs = undefined;
+  await room.clock.passGently(8500);
+  await exit(room, job);
+  await room.clock.passGently(25_000);
+  await expectSlowStartInLane(t, room, 'n1');
+});
 
 test('a lost-ttl below the interval of the polls ends a job only when its host stops answering', async (t) => {
   const room = new MoveRoom();
