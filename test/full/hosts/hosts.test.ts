@@ -15,7 +15,8 @@ const asAlice = (text: string) => lab.as('head', 'alice', text);
 /** Waits until the job has created the file. @throws with the job's stderr if the job ends first, and on timeout */
 async function untilCreated(file: string, job: Promise<Ended>): Promise<void> {
   let end: Ended | undefined;
-  void job.then((result) => (end = result));
+  // The test itself awaits the job, and reports a rejection.
+  job.then((result) => (end = result)).catch(() => {});
   const exists = async () => {
     if (end !== undefined) throw new Error(`the job ended early with ${end.status}: ${end.stderr}`);
     return (await asAlice(`test -e ${file}`)).status === 0;
@@ -50,8 +51,7 @@ test.serial('a host kills a guest whose home is lost, even when the guest has un
   await lab.answer('head', '/v1/ctl', { body: { orphanTtlSeconds: 10 } });
   const program = 'open F, q(>orphan); syswrite F, q(words) while sleep 1';
   const job = asAlice(`plumpos run --on n2 --lost-ttl 5s perl -e '${program}'`);
-  await untilCreated('orphan', job);
-  await lab.answer('head', '/v1/ctl', { body: { orphanTtlSeconds: 900 } });
+  await untilCreated('orphan', job).finally(() => lab.answer('head', '/v1/ctl', { body: { orphanTtlSeconds: 900 } }));
   await lab.ok('cut', 'n2');
   const left = await leftOver(lab, { nodes: ['n2'] });
   await lab.ok('mend');
