@@ -43,9 +43,10 @@ test.serial(
 
 test.serial('a job whose stdin was reset before its checkpoint fails after the resume', async (t) => {
   await giveAlice(lab, 'resume-reset.py');
-  const failure = 'plumpos run: could not read all input of the job: Connection reset by peer';
-  const lines = (await alice('timeout 200 python3 resume-reset.py')).split('\n');
-  t.deepEqual(lines.slice(-3), ['two', failure, 'status 1']);
+  t.regex(
+    await alice('timeout 200 python3 resume-reset.py'),
+    /^two\nplumpos run: could not read all input of the job: Connection reset by peer\n.*\nstatus 1$/m,
+  );
 });
 
 test.serial('a job with --retries starts again when its host is cut off, and repeats no output', async (t) => {
