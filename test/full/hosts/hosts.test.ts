@@ -51,7 +51,11 @@ test.serial('a host kills a guest whose home is lost, even when the guest has un
   await lab.answer('head', '/v1/ctl', { body: { orphanTtlSeconds: 10 } });
   const program = 'open F, q(>orphan); syswrite F, q(words) while sleep 1';
   const job = asAlice(`plumpos run --on n2 --lost-ttl 5s perl -e '${program}'`);
-  await untilCreated('orphan', job).finally(() => lab.answer('head', '/v1/ctl', { body: { orphanTtlSeconds: 900 } }));
+  try {
+    await untilCreated('orphan', job);
+  } finally {
+    await lab.answer('head', '/v1/ctl', { body: { orphanTtlSeconds: 900 } });
+  }
   await lab.ok('cut', 'n2');
   const left = await leftOver(lab, { nodes: ['n2'] });
   await lab.ok('mend');
