@@ -1,6 +1,6 @@
 // Tests which jobs can reach each other, with the real filter and routes of a home and a host in network namespaces.
-import { once } from 'node:events';
 import { createServer } from 'node:net';
+import { setTimeout as pause } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { JobLinks } from '#runtime/job/linux/job-links.ts';
 import { nftProgram } from '#runtime/linux/nft.ts';
@@ -18,6 +18,8 @@ const OUTSIDE = '192.0.2.2';
 const PORT = 7000;
 /** A connection that the filter drops gets no answer at all. */
 const DROPPED_AFTER_MS = 1500;
+/** Only a failing test waits this long. */
+const ANSWER_TIMEOUT_MS = 60_000;
 
 /** A network namespace with an address. */
 interface Peer {
@@ -78,17 +80,26 @@ async function openCluster(t: ExecutionContext) {
   return { home, host, start, outside: serve(t, { file: outside.namespace.path, address: OUTSIDE }) };
 }
 
-async function reaches(from: Peer, to: Peer): Promise<boolean> {
-  using inside = openNamespace(from.file);
-  const socket = connectInside(inside, `::ffff:${to.address}`, PORT);
-  try {
-    await once(socket, 'data', { signal: AbortSignal.timeout(DROPPED_AFTER_MS) });
-    return true;
-  } catch {
-    return false;
-  } finally {
-    socket.destroy();
-  }
+type Connection = readonly [from: Peer, to: Peer, isAllowed: boolean];
+
+/** Opens all connections at once. The allowed ones may take any time, and the others are watched for longer still. */
+async function expectAnswers(t: ExecutionContext, connections: readonly Connection[]): Promise<void> {
+  using sockets = new DisposableStack();
+  const attempts = connections.map(([from, to, isAllowed]) => {
+    using inside = openNamespace(from.file);
+    const socket = connectInside(inside, `::ffff:${to.address}`, PORT).on('error', () => {});
+    sockets.defer(() => void socket.destroy());
+    return { name: `${from.address} to ${to.address}`, socket: socket.resume(), isAllowed };
+  });
+  const allowed = attempts.filter(({ isAllowed }) => isAllowed);
+  const isOver = ({ socket }: (typeof attempts)[number]) => socket.bytesRead > 0 || socket.destroyed;
+  const deadline = AbortSignal.timeout(ANSWER_TIMEOUT_MS);
+  while (!allowed.every(isOver) && !deadline.aborted) await pause(20);
+  await pause(DROPPED_AFTER_MS);
+  t.deepEqual(
+    attempts.filter(({ socket }) => socket.bytesRead > 0).map(({ name }) => name),
+    allowed.map(({ name }) => name),
+  );
 }
 
 test.serial("a job reaches its user's jobs and the LAN from every member, and no job of another user", async (t) => {
@@ -96,18 +107,24 @@ test.serial("a job reaches its user's jobs and the LAN from every member, and no
   const jobs: (Peer & { uid: number })[] = [];
   for (const uid of [ALICE, BOB, 0])
     for (const member of [home, home, host, host]) jobs.push({ ...(await start(uid, member)), uid });
-  const table = await Promise.all(jobs.map((from) => Promise.all([...jobs, outside].map((to) => reaches(from, to)))));
-  const expected = jobs.map((from) => [...jobs.map(({ uid }) => uid === from.uid), true]);
-  t.deepEqual(table, expected);
+  const connections = jobs.flatMap((from): Connection[] => [
+    ...jobs.map((to): Connection => [from, to, to.uid === from.uid]),
+    [from, outside, true],
+  ]);
+  await expectAnswers(t, connections);
 });
 
 test.serial("an address that passes to another user's job after an agent restart changes sides", async (t) => {
   const { home, host, start } = await openCluster(t);
   const [alices, bobs, passed] = [await start(ALICE, host), await start(BOB, host), await start(ALICE, home)];
-  const reached = () => Promise.all([reaches(alices, passed), reaches(bobs, passed)]);
-  t.deepEqual(await reached(), [true, false]);
+  const expectOnlyFrom = (allowed?: Peer) =>
+    expectAnswers(
+      t,
+      [alices, bobs].map((from) => [from, passed, from === allowed]),
+    );
+  await expectOnlyFrom(alices);
   await home.restart().placeOwnJob(passed.address, ['v3-1'], BOB);
-  t.deepEqual(await reached(), [false, true]);
+  await expectOnlyFrom(bobs);
   await home.restart().placeOwnJob(passed.address, [], undefined);
-  t.deepEqual(await reached(), [false, false]);
+  await expectOnlyFrom();
 });
