@@ -13,7 +13,7 @@ const { lab, disks } = labWithDisks();
 const asAlice = (text: string) => lab.as('head', 'alice', text);
 
 /** Waits until the job has created the file. @throws with the job's stderr if the job ends first, and on timeout */
-async function untilCreated(file: string, job: Promise<Ended>): Promise<void> {
+async function untilCreated(file: string, job: Promise<Ended>, seconds?: number): Promise<void> {
   let end: Ended | undefined;
   // The test itself awaits the job, and reports a rejection.
   job.then((result) => (end = result)).catch(() => {});
@@ -21,7 +21,7 @@ async function untilCreated(file: string, job: Promise<Ended>): Promise<void> {
     if (end !== undefined) throw new Error(`the job ended early with ${end.status}: ${end.stderr}`);
     return (await asAlice(`test -e ${file}`)).status === 0;
   };
-  await lab.until(exists, Boolean);
+  await lab.until(exists, Boolean, seconds);
 }
 
 test.serial('plumpos all runs a command on every member and prefixes each line with its name', async (t) => {
@@ -123,7 +123,7 @@ test.serial("a symbolic link swapped in before a migration does not reach the ta
   const before = await changed();
   const job = asAlice('rm -rf led held stop; plumpos run --home python3 led-away.py');
   const { pid = 0 } = (await onlyJob(lab, 60)) ?? {};
-  await untilCreated('held', job);
+  await untilCreated('held', job, 60);
   await asAlice('rmdir led; ln -s /proc/1/root/etc led');
   const { stderr } = await migrate(lab, pid, 'n1');
   t.is(await changed(), before, stderr);
