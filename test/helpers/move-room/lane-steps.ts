@@ -1,7 +1,15 @@
 // Runs jobs in a MoveRoom that leave a lane.
 import type { Job } from '#runtime/job/core/job.ts';
-import type { MoveRoom } from './move-room.ts';
+import { MoveRoom } from './move-room.ts';
 import type { Program } from './start-request.ts';
+
+export const LINGER_MS = 30_000;
+
+export function roomWithLinger(lingerMs = LINGER_MS): MoveRoom {
+  const room = new MoveRoom();
+  room.settings = { ...room.settings, lingerMs };
+  return room;
+}
 
 /** Starts a program that will leave a lane. */
 export function runPlain(room: MoveRoom, where: string, program: Program = {}): Promise<Job> {

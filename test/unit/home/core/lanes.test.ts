@@ -1,16 +1,8 @@
 // Which jobs leave a lane, which get one, and when a lane ends.
 import test from 'ava';
 import { addressOf } from '#runtime/job/core/job.ts';
-import { exit, leaveLane, runPlain } from '../../../helpers/move-room/lane-steps.ts';
-import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
-
-const LINGER_MS = 30_000;
-
-function roomWithLinger(lingerMs = LINGER_MS): MoveRoom {
-  const room = new MoveRoom();
-  room.settings = { ...room.settings, lingerMs };
-  return room;
-}
+import { exit, leaveLane, LINGER_MS, roomWithLinger, runPlain } from '../../../helpers/move-room/lane-steps.ts';
+import type { MoveRoom } from '../../../helpers/move-room/move-room.ts';
 
 /** The number of waiting lanes on the member, and of routes at home. */
 function kept(room: MoveRoom, name = 'n1'): number[] {

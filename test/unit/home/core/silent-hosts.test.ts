@@ -1,6 +1,6 @@
 // A home in a simulated cluster whose hosts fall silent, answer too late or return.
 import test, { type ExecutionContext } from 'ava';
-import { exit, leaveLane, runPlain } from '../../../helpers/move-room/lane-steps.ts';
+import { exit, leaveLane, roomWithLinger, runPlain } from '../../../helpers/move-room/lane-steps.ts';
 import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
 import { endOf, hasEnded } from '#runtime/job/core/job-state.ts';
 
@@ -85,12 +85,6 @@ test('a host that returns after its job was lost has its copy removed', async (t
   t.deepEqual([...room.kernel.access.values()], []);
 });
 
-function roomWithLanes(): MoveRoom {
-  const room = new MoveRoom();
-  room.settings = { ...room.settings, lingerMs: 60_000 };
-  return room;
-}
-
 /** The start takes so long that home checks the host many times before it is answered. */
 async function expectSlowStartInLane(t: ExecutionContext, room: MoveRoom, where: string): Promise<void> {
   const { host } = room.member(where);
@@ -101,14 +95,14 @@ async function expectSlowStartInLane(t: ExecutionContext, room: MoveRoom, where:
 
 for (const where of ['home', 'n1'])
   test(`the time in which ${where} had no job does not count as silence`, async (t) => {
-    const room = roomWithLanes();
+    const room = roomWithLinger(60_000);
     await leaveLane(room, where);
     await room.clock.passGently(20_000);
     await expectSlowStartInLane(t, room, where);
   });
 
 test("a slow restore does not count as its target's silence", async (t) => {
-  const room = roomWithLanes();
+  const room = roomWithLinger(60_000);
   await leaveLane(room, 'n1');
   const job = await room.run('n2', { pid: 5000 });
   const { host } = room.member('n1');
@@ -120,7 +114,7 @@ test("a slow restore does not count as its target's silence", async (t) => {
 });
 
 test("a late answer after a host's last job does not begin a silence", async (t) => {
-  const room = roomWithLanes();
+  const room = roomWithLinger(60_000);
   const job = await runPlain(room, 'n1');
   room.member('n1').lateMs = 20_000;
   await room.clock.passGently(8500);
