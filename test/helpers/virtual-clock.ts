@@ -3,6 +3,22 @@
 import { VirtualClock as SimulatedClock } from '#runtime/balance/simulator/virtual-clock.ts';
 
 export class VirtualClock extends SimulatedClock {
+  #stalledMs = 0;
+
+  override now(): number {
+    return super.now() + this.#stalledMs;
+  }
+
+  override nextDue(): number | undefined {
+    const due = super.nextDue();
+    return due === undefined ? undefined : due + this.#stalledMs;
+  }
+
+  /** Advances the time while nothing runs, so that every timer is late by that much. */
+  stall(ms: number): void {
+    this.#stalledMs += ms;
+  }
+
   /** Like {@link pass}, but lets promises settle after every timer. */
   async passGently(ms: number): Promise<void> {
     const end = this.now() + ms;

@@ -53,6 +53,13 @@ export class HostLiveness {
     for (const member of this.#asked.keys()) if (!members.has(member)) this.#asked.delete(member);
   }
 
+  /** Leaves this time out of every silence, because home could not read answers in it. */
+  stalled(ms: number): void {
+    const now = this.#clock.now();
+    for (const times of [this.#asked, this.#heardLate])
+      for (const [member, time] of times) times.set(member, Math.min(time + ms, now));
+  }
+
   heard(member: string): void {
     this.#asked.delete(member);
     this.#heardLate.delete(member);

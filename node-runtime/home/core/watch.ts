@@ -40,6 +40,7 @@ export class HostWatch implements JobHook {
   readonly #polled = new Set<string>();
   /** A home that has had no job since it booted has no guests anywhere, and polls nobody. */
   #mayHaveGuests: boolean;
+  #nextRoundAt = Number.POSITIVE_INFINITY;
 
   constructor(home: Deps) {
     this.#home = home;
@@ -60,7 +61,10 @@ export class HostWatch implements JobHook {
 
   /** Starts one round of polls without waiting for the answers, and ends the jobs of failed hosts. */
   round(): void {
-    const { liveness, table } = this.#home;
+    const { clock, liveness, table } = this.#home;
+    const lateMs = clock.now() - this.#nextRoundAt;
+    this.#nextRoundAt = clock.now() + POLL_INTERVAL_MS;
+    if (lateMs > POLL_INTERVAL_MS) liveness.stalled(lateMs);
     liveness.see(this.#home.members());
     this.#mayHaveGuests ||= table.all().length > 0;
     if (!this.#mayHaveGuests) return;

@@ -134,3 +134,39 @@ test('a lost-ttl below the interval of the polls ends a job only when its host s
   await room.clock.passGently(5000);
   t.is(endOf(job)?.status, 125);
 });
+
+for (const [host, lateMs] of [
+  ['has not answered the last poll yet', 3000],
+  ['answers too late', 30_000],
+] as const)
+  test(`a stall of home is not the silence of a host that ${host}`, async (t) => {
+    const room = new MoveRoom();
+    const job = await room.run('n1', { lostTtlMs: 60_000 });
+    room.member('n1').lateMs = lateMs;
+    await room.clock.passGently(2 * lateMs);
+    room.clock.stall(100_000);
+    await room.clock.passGently(100_000);
+    t.is(endOf(job), undefined);
+    room.powerOff('n1');
+    await room.clock.passGently(65_000);
+    t.is(endOf(job)?.status, 125);
+  });
+
+test('a member that missed a poll before it went away is not silent when it returns', async (t) => {
+  const room = new MoveRoom();
+  const member = room.member('n1');
+  room.cut('home', 'n1');
+  await room.run('n2', { pid: 5000 });
+  await room.clock.passGently(3000);
+  member.suspect = true;
+  await room.clock.passGently(60_000);
+  room.cut('home', 'n1', false);
+  member.suspect = false;
+  room.ask('n1', { pid: 5001 }).catch(() => {});
+  const states = new Set<string>();
+  for (let step = 0; step < 100; step++) {
+    await room.clock.passGently(5);
+    for (const job of room.home.jobs()) if (job.deputy.pid === 5001) states.add(room.home.view(job).state);
+  }
+  t.deepEqual([states.has('lost'), states.has('running')], [false, true]);
+});
