@@ -170,3 +170,15 @@ test('a member that missed a poll before it went away is not silent when it retu
   }
   t.deepEqual([states.has('lost'), states.has('running')], [false, true]);
 });
+
+test("a dead host's silence before a stall of home still counts", async (t) => {
+  const room = new MoveRoom();
+  const job = await room.run('n1', { lostTtlMs: 60_000 });
+  room.powerOff('n1');
+  await room.clock.passGently(40_000);
+  room.clock.stall(100_000);
+  await room.clock.passGently(15_000);
+  t.is(endOf(job), undefined);
+  await room.clock.passGently(10_000);
+  t.is(endOf(job)?.status, 125);
+});
