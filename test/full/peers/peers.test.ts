@@ -56,6 +56,8 @@ test.before(async () => {
   await giveAlice(lab, 'steps.c', 'checkpoint.sh');
   await root('head', 'plumpos ctl noblock');
   await root('n3', 'plumpos leave; ip address add 10.88.0.1/24 dev eth0; echo 1 >/proc/sys/net/ipv4/ip_forward');
+  // All subnets share one wire, so a redirect would send a node past the router, on a path that is cut later.
+  await root('n3', 'for nic in all eth0; do echo 0 >/proc/sys/net/ipv4/conf/$nic/send_redirects; done');
   await lab.ok('cut', 'head', 'n1,n2');
   await root(
     'head',
