@@ -25,6 +25,8 @@ export interface DeputyOptions {
   readonly signalsGroup?: boolean;
   /** Called when the job has its turn. It starts only if the result is true. */
   readonly confirm?: () => boolean;
+  /** Called when a job with `confirm` has its place in home's queue. It may be called again. */
+  readonly onEntered?: () => void;
 }
 
 export class Deputy {
@@ -67,7 +69,7 @@ export class Deputy {
     } finally {
       closeSync(theirs);
     }
-    this.exit = this.#wait(new Socket({ fd: ours, readable: true, writable: confirm !== undefined }), confirm);
+    this.exit = this.#wait(new Socket({ fd: ours, readable: true, writable: confirm !== undefined }), options);
   }
 
   /** Asks the job to end. With `force`, it is killed if it does not. */
@@ -95,10 +97,12 @@ export class Deputy {
     return this.#endedAt;
   }
 
-  async #wait(stream: Socket, confirm: DeputyOptions['confirm']): Promise<JobExit & DeputyReport> {
+  async #wait(stream: Socket, { confirm, onEntered }: DeputyOptions): Promise<JobExit & DeputyReport> {
     let text = '';
     stream.on('data', (bytes: Buffer) => (text += bytes.toString())).on('error', () => {});
     const answer = () => {
+      // The agent of an earlier release sends only the second line.
+      if (/^(entered|confirm) 1$/m.test(text)) onEntered?.();
       if (!/^confirm 1$/m.test(text)) return;
       stream.off('data', answer);
       if (confirm?.() === true) stream.write('\n');

@@ -144,6 +144,19 @@ test.serial('site options get one notice, and what cannot run is refused without
   t.is(await userShell(lab, '.', 'bob')('sacct -nX; squeue -h -t all'), '');
 });
 
+test.serial('jobs with the same needs start in the order of submission', async (t) => {
+  // All jobs of a round become ready at once. A large environment makes the first one slow to reach home's queue.
+  const large = 'env $(seq -f "V%g=$(printf %0100000d 0)" 9)';
+  for (let round = 0; round < 4; round++) {
+    const held = await sh(`: >order; touch hold; sbatch --parsable -w n1 --wrap '${HELD}'`);
+    const submit = (options: string, line: string) =>
+      `sbatch --parsable -w n1 -o /dev/null -d afterany:${held} ${options} --wrap 'echo ${line} >>order'`;
+    await sh(`${large} ${submit('', 'large')}; ${submit('-a 1-3', '$SLURM_ARRAY_TASK_ID')}; rm hold`);
+    await sh.until('wc -l <order', '4');
+    t.is(await sh('xargs <order'), 'large 1 2 3');
+  }
+});
+
 test.serial('an array of 10,000 is one line of squeue, and scancel ends a part of it or all', async (t) => {
   const id = await sh(`sbatch --parsable -J many -a 1-10000 -w n1 -o /dev/null --wrap 'sleep 600'`);
   await sh.until(`squeue -h -n many -o '%i %t'`, `${id}_[2-10000] PD\n${id}_1 R`);

@@ -18,6 +18,8 @@ const RETRY_DELAY_MS = 5000;
 /** Jobs with other needs than those ahead of them may add this many waiting deputies. */
 const MAX_FURTHER_WAITING = 64;
 
+const needsOf = ({ definition }: Job): string => definition.runOptions.join(' ');
+
 export class SlurmTasks {
   readonly #store: Store;
   readonly #place: Place;
@@ -60,7 +62,6 @@ export class SlurmTasks {
   #submitReady(): boolean {
     const store = this.#store;
     const window = fittingJobs(this.#place) + 1;
-    const needsOf = ({ definition }: Job) => definition.runOptions.join(' ');
     const waiting = [...this.#runs.values()].flatMap(({ hasStarted, task }) => (hasStarted ? [] : needsOf(task)));
     for (const job of this.#openJobs()) {
       const needs = needsOf(job);
@@ -95,7 +96,9 @@ export class SlurmTasks {
   }
 
   async #run(task: Task, launch: JobLaunch): Promise<void> {
-    const run = new TaskRun(task, launch, this.#place, (pid) => this.#recordStart(task, pid));
+    const needs = needsOf(task);
+    const previous = [...this.#runs.values()].findLast((other) => needsOf(other.task) === needs);
+    const run = new TaskRun(task, launch, this.#place, (pid) => this.#recordStart(task, pid), previous);
     this.#runs.set(task.id, run);
     let result = await run.result;
     if (result.wasRefused === true && awaitsMembers(task.submitted)) result = { state: 'PENDING' };

@@ -30,22 +30,30 @@ type Exit = Awaited<Deputy['exit']>;
 export class TaskRun {
   readonly task: Task;
   readonly result: Promise<Result>;
+  /** Resolves when the job has its place in home's queue, or will never get one. */
+  readonly entered: Promise<unknown>;
   readonly #launch: JobLaunch;
+  readonly #entered = Promise.withResolvers<void>();
   #deputy: Deputy | undefined;
   #files: TaskFiles | undefined;
   /** On the monotonic clock. */
   #startedAt: number | undefined;
   #hasWarned = false;
+  #hasExited = false;
   #endedAs: 'CANCELLED' | 'TIMEOUT' | undefined;
 
-  /** @param recordStart commits the start with the deputy's PID, and returns false if the job must not start */
-  constructor(task: Task, launch: JobLaunch, place: Place, recordStart: (pid: number) => boolean) {
+  /**
+   * @param recordStart commits the start with the deputy's PID, and returns false if the job must not start
+   * @param previous the run that must enter home's queue first. Deputies that start together reach it in any order.
+   */
+  constructor(task: Task, launch: JobLaunch, place: Place, recordStart: (pid: number) => boolean, previous?: TaskRun) {
     this.task = task;
     this.#launch = launch;
-    this.result = this.#run(place, recordStart).catch((error: unknown): Result => {
+    this.result = this.#run(place, recordStart, previous?.entered).catch((error: unknown): Result => {
       const reason = `JobLaunchFailure: ${messageOf(error)}`;
       return { state: 'FAILED', status: PLUMPOS_FAILED, reason, wasRefused: this.#startedAt === undefined };
     });
+    this.entered = Promise.race([this.#entered.promise, this.result]);
   }
 
   get hasStarted(): boolean {
@@ -71,14 +79,16 @@ export class TaskRun {
   }
 
   #end(state: 'CANCELLED' | 'TIMEOUT'): void {
-    if (this.#endedAs !== undefined || this.#deputy === undefined) return;
+    if (this.#endedAs !== undefined || this.#hasExited) return;
     this.#endedAs = state;
-    if (this.#startedAt === undefined) return this.#deputy.signal('SIGKILL');
+    if (this.#startedAt === undefined) return this.#deputy?.signal('SIGKILL');
     this.#files?.note(`*** JOB ${idText(this.task)} CANCELLED${state === 'TIMEOUT' ? ' DUE TO TIME LIMIT' : ''} ***`);
-    this.#deputy.terminate(true, KILL_WAIT_MS);
+    this.#deputy?.terminate(true, KILL_WAIT_MS);
   }
 
-  async #run(place: Place, recordStart: (pid: number) => boolean): Promise<Result> {
+  async #run(place: Place, recordStart: (pid: number) => boolean, turn?: Promise<unknown>): Promise<Result> {
+    await turn;
+    if (this.#endedAs !== undefined) return { state: 'PENDING' };
     const [task, { args, appends, umask }] = [this.task, this.#launch];
     const { directory, runOptions } = task.definition;
     // Nothing else runs between this call and the start of the deputy, which inherits the mask.
@@ -91,10 +101,10 @@ export class TaskRun {
       return true;
     };
     const env = { ...this.#launch.env, ...taskVariables(task), PWD: directory, PLUMPOS_PARENT: `${process.pid}` };
-    const options = { place, cwd: directory, signalsGroup: true, confirm };
+    const options = { place, cwd: directory, signalsGroup: true, confirm, onEntered: this.#entered.resolve };
     const deputy = (this.#deputy = new Deputy([...runOptions, '--', files.script, ...args], env, files.stdio, options));
     const exit = await deputy.exit;
-    this.#deputy = undefined;
+    this.#hasExited = true;
     for (const warning of exit.warnings) files.note(`warning: ${warning}`);
     const view = await finalView(place, deputy.pid, () => false);
     // As in Slurm, the processes that the script leaves behind end with it.

@@ -121,6 +121,8 @@ static int read_result(int fd, struct job *job)
 			fprintf(stderr, "plumpos resume: %s\n", text);
 		else if (strcmp(line, "starting") == 0)
 			start_signals_hold();
+		else if (strcmp(line, "entered") == 0)
+			batch_report("entered", 1);
 		else if (strcmp(line, "confirm") == 0 && batch_await_confirmation())
 			send_all(fd, "\n", 1);
 		else if (strcmp(line, "warning") == 0)
