@@ -145,7 +145,7 @@ async function startAsAtHome(
   for (const note of [...needs.notes, ...(database?.note === undefined ? [] : [database.note])]) say('note', note);
   using _reserved = database && deps.databases?.reserve(database.options.databases, database.options.where);
   const { mask: _mask, ...unmasked } = options;
-  // Nothing is awaited between this line and the queue, so the parent's next job is queued after this one.
+  // No I/O is awaited between this line and the queue, so the parent's next job is queued after this one.
   if (request.needsConfirmation) say('entered', '');
   const answer = await deps.home.start({
     ...start,

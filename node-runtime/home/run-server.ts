@@ -48,10 +48,11 @@ export interface RunServerDeps {
 /**
  * Sends a line for the user's terminal. `waiting` has no text, and lets `--detach` return before the job starts.
  * Unlike a `note`, a `warning` is never left out. After `starting`, the deputy keeps its signals for the program.
+ * `entered` tells the deputy's parent that the job has its place in the queue.
  * `resumed`, `output` and `option` describe the job to the deputy of `plumpos resume`.
  */
 export type Say = (
-  kind: 'queued' | 'note' | 'warning' | 'waiting' | 'starting' | 'resumed' | 'output' | 'option',
+  kind: 'queued' | 'note' | 'warning' | 'entered' | 'waiting' | 'starting' | 'resumed' | 'output' | 'option',
   text: string,
 ) => void;
 

@@ -12,6 +12,8 @@ import { TaskFiles } from './task-files.ts';
 
 /** The time between SIGTERM and SIGKILL, which is Slurm's default KillWait. */
 const KILL_WAIT_MS = 30_000;
+/** A deputy that hangs before home's queue, as on a dead mount, holds up the next job for this long. */
+const MAX_ENTRY_MS = 30_000;
 
 export interface Result
   extends Partial<Pick<TaskRow, 'status' | 'signal' | 'host' | 'cpuMs' | 'peakBytes' | 'reason'>> {
@@ -30,7 +32,7 @@ type Exit = Awaited<Deputy['exit']>;
 export class TaskRun {
   readonly task: Task;
   readonly result: Promise<Result>;
-  /** Resolves when the job has its place in home's queue, or will never get one. */
+  /** Resolves when the job has its place in home's queue, will never get one, or has taken too long. */
   readonly entered: Promise<unknown>;
   readonly #launch: JobLaunch;
   readonly #entered = Promise.withResolvers<void>();
@@ -103,7 +105,8 @@ export class TaskRun {
     const env = { ...this.#launch.env, ...taskVariables(task), PWD: directory, PLUMPOS_PARENT: `${process.pid}` };
     const options = { place, cwd: directory, signalsGroup: true, confirm, onEntered: this.#entered.resolve };
     const deputy = (this.#deputy = new Deputy([...runOptions, '--', files.script, ...args], env, files.stdio, options));
-    const exit = await deputy.exit;
+    const entryTimer = setTimeout(this.#entered.resolve, MAX_ENTRY_MS);
+    const exit = await deputy.exit.finally(() => clearTimeout(entryTimer));
     this.#hasExited = true;
     for (const warning of exit.warnings) files.note(`warning: ${warning}`);
     const view = await finalView(place, deputy.pid, () => false);
