@@ -223,8 +223,11 @@ export class Membership implements Disposable {
     if (random() * this.#table.livingCount < 2 * (settings.confirmations + 1)) this.#prober?.probeSoon(peer);
   }
 
+  /** A suspect with this member's number is usually its previous boot. It gets the number only if it refutes. */
   *#claims(): Generator<MemberEntry> {
-    for (const peer of this.#table.all()) if (isLiving(peer)) yield peer.entry;
+    const { number } = this.#own.entry;
+    for (const peer of this.#table.all())
+      if (peer.entry.number === number ? peer.state === 'alive' : isLiving(peer)) yield peer.entry;
   }
 
   #answer(from: string, message: Message): void {

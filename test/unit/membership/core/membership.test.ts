@@ -263,6 +263,32 @@ test('when members have the same number, the oldest keeps it and the others take
   }
 });
 
+test('a machine keeps its number if it reboots before its old entry is dead', (t) => {
+  for (let seed = 1; seed <= 10; seed++) {
+    const room = cluster(seed, 4);
+    const old = room.at(2);
+    old.on = false;
+    const { number, macs, endpoints, booted } = old.entry;
+    const reborn = room.add(memberEntry(50, { number, macs, endpoints, booted: booted + 1000 }));
+    room.introduce(reborn, room.at(0));
+    room.clock.pass(30_000);
+    for (const { membership } of room.running())
+      t.is(membership.views().find(({ id }) => id === reborn.entry.id)?.number, number, `seed ${seed}`);
+  }
+});
+
+test("a clone with a running machine's MAC and number takes another number", (t) => {
+  const room = cluster(33, 3);
+  const { number, macs } = room.at(0).entry;
+  room.introduce(room.add(memberEntry(60, { number, macs })), room.at(1));
+  room.clock.pass(30_000);
+  const numbers = room
+    .at(1)
+    .membership.views()
+    .map((view) => `${view.name} ${view.number}`);
+  t.deepEqual(numbers.toSorted(), ['m0 1', 'm1 2', 'm2 3', 'm60 4']);
+});
+
 test('a member of another protocol is listed as incompatible with its image, and never used', (t) => {
   const room = cluster(37, 3);
   const here = room.at(0);
