@@ -179,3 +179,12 @@ export class MemberRoom {
     };
   }
 }
+
+/** Returns a cluster that has converged. */
+export function cluster(seed: number, size: number): MemberRoom {
+  const room = new MemberRoom(seed);
+  room.fill(size);
+  room.until(() => room.allSee('alive'), 60);
+  room.clock.pass(5000);
+  return room;
+}
