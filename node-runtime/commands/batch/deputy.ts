@@ -101,7 +101,7 @@ export class Deputy {
     let text = '';
     stream.on('data', (bytes: Buffer) => (text += bytes.toString())).on('error', () => {});
     const answer = () => {
-      // The agent of an earlier release sends only the second line.
+      // The agent of an earlier release sends `confirm` without `entered`.
       if (/^(entered|confirm) 1$/m.test(text)) onEntered?.();
       if (!/^confirm 1$/m.test(text)) return;
       stream.off('data', answer);
