@@ -1,4 +1,4 @@
-// Ends a CRIU process that outlived the agent that started it.
+// Ends a CRIU process that outlived the agent or the CRIU that started it.
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Clock } from '../base/clock.ts';

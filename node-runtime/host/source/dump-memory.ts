@@ -2,6 +2,7 @@
 import { closeSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { dumpArgs, type DumpRequest } from '../../criu/criu-args.ts';
 import { summarizeErrors } from '../../criu/log-errors.ts';
+import { killStrayCriu } from '../../criu/stray-criu.ts';
 import type { StreamedFile } from '../../criu/wire/image-stream.ts';
 import type { ShimEnd, ShimStart } from '../../linux/shim.ts';
 import { namespaceInode } from '../../linux/task-facts.ts';
@@ -34,6 +35,8 @@ export async function runDump(guest: Guest, run: DumpRun): Promise<{ bytes: numb
     signal,
     channel: (stream, alive) => memory.begin(stream, alive),
   });
+  // CRIU forks helpers that sleep until it kills them. If one cannot be killed now, the `resume` step reports that.
+  if (end.status === undefined) await killStrayCriu(run.directory, guest.context.clock, 0).catch(() => {});
   const bytes = await memory.ended(end.status === 0).finally(() => signal.throwIfAborted());
   return { bytes, failure: end.status === 0 ? undefined : whyFailed(end, `${run.directory}/dump.log`) };
 }
