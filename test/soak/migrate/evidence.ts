@@ -8,7 +8,7 @@ import type { LabUnderTest } from '../../helpers/lab.ts';
 const LOG_LINES_KEPT = 2000;
 const LINES_SHOWN = 12;
 /** Lists the state, the wait channel and the system call of each thread of a job or of CRIU. */
-const THREADS = `for task in $(grep -ls plumpos-jobs /proc/[0-9]*/task/*/cgroup); do task=\${task%/*}
+const THREADS = `for task in $(grep -lsE 'plumpos-jobs|^criu$' /proc/[0-9]*/task/*/cgroup /proc/[0-9]*/comm); do task=\${task%/*}
 echo "$task $(cut -d ' ' -f 2-4 $task/stat) $(cat $task/wchan) $(cat $task/syscall) $(tail -n 1 $task/cgroup)"; done`;
 
 /** A directory that is created at the first failure, and that outlives the lab. */
