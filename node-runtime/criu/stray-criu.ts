@@ -1,8 +1,8 @@
 // Ends a CRIU process that outlived the agent or the CRIU that started it.
-import { readdirSync, readFileSync } from 'node:fs';
-import path from 'node:path';
+import { readdirSync } from 'node:fs';
 import type { Clock } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
+import { readText } from '../linux/read-text.ts';
 import { GIVE_UP_MS } from '../linux/shim.ts';
 import { pollUntil } from '../base/poll-until.ts';
 
@@ -23,20 +23,12 @@ export async function killStrayCriu(images: string, clock: Clock, graceMs = GIVE
   throw new PlumpError('PLUMP_TIMEOUT', `criu (pid ${findCriuPids(images).join()}) did not exit after SIGKILL`);
 }
 
+/** The name is checked first, because reading the command line of a guest can block while it waits for its home. */
 function findCriuPids(images: string): number[] {
-  return readdirSync('/proc').flatMap((name) => {
-    const [program = '', ...args] = /^\d+$/.test(name) ? readCommandLine(name) : [];
-    return path.basename(program) === 'criu' && args.includes(images) ? [Number(name)] : [];
-  });
-}
-
-function readCommandLine(pid: string): string[] {
-  try {
-    return readFileSync(`/proc/${pid}/cmdline`, 'latin1').split('\0');
-  } catch {
-    // The process has already exited.
-    return [];
-  }
+  return readdirSync('/proc')
+    .filter((name) => /^\d+$/.test(name) && readText(`/proc/${name}/comm`) === 'criu\n')
+    .filter((pid) => readText(`/proc/${pid}/cmdline`).split('\0').includes(images))
+    .map(Number);
 }
 
 function kill(pid: number): void {

@@ -1,10 +1,10 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import test from 'ava';
 import { systemClock } from '#runtime/base/clock.ts';
 import { WHOLE_IMAGES } from '#runtime/criu/wire/page-server.ts';
 import type { Guest } from '#runtime/host/guest.ts';
 import { runDump } from '#runtime/host/source/dump-memory.ts';
+import { namedShell } from '../../../helpers/named-shell.ts';
 
 /** A guest whose CRIU is killed as soon as it starts. */
 const guest = {
@@ -19,8 +19,7 @@ const guest = {
 for (const kind of ['dump', 'pre-dump'] as const)
   test(`a CRIU that is killed during a ${kind} leaves no child behind`, async (t) => {
     const directory = `/images/${process.pid}/${kind}`;
-    const child = spawn('sh', ['-c', 'echo up; read x', kind, '-D', directory], { argv0: 'criu' });
-    await once(child.stdout, 'data');
+    const child = await namedShell('criu', [kind, '-D', directory]);
     const ended = once(child, 'exit');
     const destination = { layout: WHOLE_IMAGES, send: async () => {}, progress: { sentBytes: 0 } };
     const { failure } = await runDump(guest, { kind, directory, parent: undefined, ...destination });
