@@ -14,6 +14,8 @@ const COUNTER = 'i=0; while [ -e counting ]; do echo $((i += 1)); sleep 1; done'
 
 const lab = labForJobs();
 const asAlice = async (script: string) => (await lab.as('head', 'alice', script)).stdout;
+const read = async (user: string, table: string) =>
+  (await lab.answer('head', `/v1/history/${table}`, { user })) as object[];
 
 test.serial('a job that was started in the page is dragged from n1 to n2 and runs on', async (t) => {
   const server = await asAlice('touch counting; plumpos web >web.url 2>web.log </dev/null & echo $!');
@@ -46,6 +48,11 @@ test.serial('a job that was started in the page is dragged from n1 to n2 and run
   await page.keyboard.press('Escape');
   await page.mouse.up();
 
+  // The history samples the jobs every 5 s, so it can miss a shorter stay on n1.
+  await lab.until(
+    () => read('alice', 'jobs'),
+    (periods) => periods.length > 0,
+  );
   await lab.answer('head', '/v1/jobs/steer', { user: 'alice', body: { pid, mask: {} } });
   await holdOver(page, dotOf(page, pid, 'n1'), 'n2');
   await page.mouse.up();
@@ -76,8 +83,6 @@ test.serial('a job that was started in the page is dragged from n1 to n2 and run
 test.serial('the history survives a crash of the agent, and shows a user only her own jobs', async (t) => {
   await asAlice('plumpos mark before the crash');
   await lab.on('head', 'sh', '-c', killAgent(true));
-  const read = async (user: string, table: string) =>
-    (await lab.answer('head', `/v1/history/${table}`, { user })) as object[];
   t.like(await read('bob', 'marks'), [{ text: 'before the crash' }]);
   t.like(await read('alice', 'jobs'), [{ host: 'n2' }, { host: 'n1' }]);
   t.deepEqual([await read('bob', 'jobs'), await read('bob', 'moves')], [[], []]);
