@@ -8,6 +8,7 @@ import { setProtocol } from '../../helpers/other-protocol.ts';
 
 const lab = new LabUnderTest();
 const ROOM = ['head alive', 'n1 alive', 'n2 alive'];
+const WG = 'nsenter --net=/run/netns/plumpos wg';
 const alice = (command: string) => aliceRuns(lab, command);
 const root = (machine: string, script: string) =>
   lab.on(machine, 'sh', '-ec', `PATH=$PATH:/usr/lib/plumpos/bin; ${script}`);
@@ -27,9 +28,10 @@ async function restartHead(): Promise<void> {
 /** Forgets the room, changes the network, and joins again through n1. */
 async function joinAfter(t: ExecutionContext, change: () => Promise<unknown>): Promise<void> {
   await root('head', 'plumpos join --no-peer');
-  // A restarted agent adopts its tunnels, so a node's gossip could still reach it.
+  // A restarted agent keeps its tunnels for a minute, and would find the room through them without --peer.
   await root('n3', 'echo 0 >/proc/sys/net/ipv4/ip_forward');
   await restartHead();
+  await root('head', `peers=$(${WG} show plump0 peers); for key in $peers; do ${WG} set plump0 peer $key remove; done`);
   await change();
   await root('n3', 'echo 1 >/proc/sys/net/ipv4/ip_forward');
   t.deepEqual(await living('head'), ['head alive']);
