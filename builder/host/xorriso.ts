@@ -4,6 +4,8 @@ import type { Tools } from './tool-tree.ts';
 /** A hybrid ISO boots from a CD or a USB stick, with BIOS (isolinux) or UEFI (the FAT image). */
 export interface HybridIso {
   readonly tree: string;
+  /** The files of the tree. With UEFI, their data follows the boot images in this order. */
+  readonly files: readonly string[];
   readonly out: string;
   readonly volume: string;
   readonly epoch: number;
@@ -43,7 +45,14 @@ function mkisofsArgs(tools: Tools, iso: HybridIso, date: string): string[] {
     iso.uefi ? ['-eltorito-alt-boot', '-e', 'boot/efi.img', '-no-emul-boot', '-isohybrid-gpt-basdat'] : [],
     [`--modification-date=${date}00`, '--set_all_file_dates', `${date}00`, '--gpt_disk_guid', 'modification-date'],
     ['-o', iso.out, iso.tree],
+    iso.uefi ? sortWeights(iso.files) : [],
   ].flat();
+}
+
+/** Gives each file its own weight. In an ISO with the hidden efi.img, xorriso would otherwise order them by inode. */
+function sortWeights(files: readonly string[]): string[] {
+  const ordered = new Set(['isolinux/isolinux.bin', 'boot/efi.img', ...files]);
+  return [...ordered].flatMap((file, index) => ['--sort-weight', `${-1 - index}`, `/${file}`]);
 }
 
 /** YYYYMMDDhhmmss in UTC. */

@@ -66,7 +66,8 @@ export async function makeIso(
   await addSystem(tree, parts);
   await addContents(tree, contents);
   const restore = await emptyForNow(aliases.map((alias) => path.join(tree.root, alias.path)));
-  await writeIso(media.tools, { tree: tree.root, out, volume: VOLUME, uefi, epoch: media.epoch, signal: media.signal });
+  const { tools, epoch, signal } = media;
+  await writeIso(tools, { tree: tree.root, files: tree.files, out, volume: VOLUME, uefi, epoch, signal });
   if (uefi) await aliasIntoBootImage(out, aliases);
   // The manifest is made from the tree, which must have the files that the ISO shows.
   await restore();
