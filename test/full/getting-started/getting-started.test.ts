@@ -53,7 +53,13 @@ test('a reader of the getting-started page runs a sweep on two nodes, and learns
   const terminal = inClone(lines[login] ?? '', { reject: false, buffer: false });
   const shell = new TypedShell(terminal.stdin, terminal.stdout);
   await shell.open();
-  await typeAndCheck(t, shell, lines.slice(login + 1, logout));
+  try {
+    await typeAndCheck(t, shell, lines.slice(login + 1, logout));
+  } finally {
+    // The events give the reason for a migration that the page does not expect.
+    for (const machine of ['head', 'n1']) t.log((await lab.events(machine)).map(({ text }) => text).join('\n'));
+    t.log(await lab.on('n1', 'sh', '-c', 'head -n 3 /proc/pressure/memory /proc/meminfo'));
+  }
   terminal.stdin.write('exit\n');
   t.is((await terminal).exitCode, 0);
   for (const line of lines.slice(logout + 1)) await inClone(line);
