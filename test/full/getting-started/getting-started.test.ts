@@ -5,6 +5,7 @@ import test, { type ExecutionContext } from 'ava';
 import { execa } from 'execa';
 import { finalFolder } from '../../helpers/boots.ts';
 import { LabUnderTest } from '../../helpers/lab.ts';
+import { jobsOf } from '../../helpers/loops.ts';
 import { TypedShell } from '../../helpers/typed-shell.ts';
 
 const root = path.resolve(import.meta.dirname, '../../..');
@@ -39,6 +40,16 @@ async function typeAndCheck(t: ExecutionContext, shell: TypedShell, commands: re
   t.deepEqual(claims, [], 'the page no longer has these commands');
 }
 
+/** Explains a migration that the page does not expect. Its reason appears in an event only when it has finished. */
+async function logMoveReasons(t: ExecutionContext, lab: LabUnderTest): Promise<void> {
+  t.log(await lab.on('n1', 'head', '-n', '3', '/proc/pressure/memory', '/proc/meminfo'));
+  await lab.poll(
+    () => jobsOf(lab),
+    (jobs) => jobs.every(({ state }) => state !== 'moving'),
+  );
+  for (const machine of ['head', 'n1']) t.log((await lab.events(machine)).map(({ text }) => text).join('\n'));
+}
+
 test('a reader of the getting-started page runs a sweep on two nodes, and learns why a program stays', async (t) => {
   t.timeout(1_200_000);
   await using lab = new LabUnderTest();
@@ -56,9 +67,7 @@ test('a reader of the getting-started page runs a sweep on two nodes, and learns
   try {
     await typeAndCheck(t, shell, lines.slice(login + 1, logout));
   } finally {
-    // The events give the reason for a migration that the page does not expect.
-    for (const machine of ['head', 'n1']) t.log((await lab.events(machine)).map(({ text }) => text).join('\n'));
-    t.log(await lab.on('n1', 'sh', '-c', 'head -n 3 /proc/pressure/memory /proc/meminfo'));
+    await logMoveReasons(t, lab).catch((error: unknown) => t.log(error));
   }
   terminal.stdin.write('exit\n');
   t.is((await terminal).exitCode, 0);
