@@ -32,6 +32,7 @@ export function parseMemoryState(meminfo: string, pressure: string) {
   const mb = (name: string) => bytesOf(meminfo, name) / MB;
   return {
     somePercent: Number(/^some avg10=([\d.]+)/m.exec(pressure)?.[1] ?? 0),
+    minutePercent: Number(/^some .*avg60=([\d.]+)/m.exec(pressure)?.[1] ?? 0),
     freeMB: mb('MemAvailable'),
     totalMB: mb('MemTotal'),
   };

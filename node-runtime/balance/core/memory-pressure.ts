@@ -6,6 +6,8 @@ import type { BalanceSettings } from './settings.ts';
 export interface MemoryState {
   /** `some avg10` of /proc/pressure/memory: the percentage of the last 10 s in which a task waited for memory. */
   readonly somePercent: number;
+  /** `some avg60`: the same for the last minute. */
+  readonly minutePercent: number;
   /** MemAvailable in MB. */
   readonly freeMB: number;
   readonly totalMB: number;
@@ -18,12 +20,17 @@ const WANTED_FREE = 1 / 16;
  * Returns how many MB should leave to end the pressure before the OOM killer acts, or 0 if there is no pressure. Low
  * free memory alone is not pressure, because caches fill all memory, unless almost nothing is left. Waiting tasks are
  * not pressure either while half the memory is free: they are at their own limit (`run --mem`).
+ *
+ * A job's start or migration displaces caches, so tasks wait for a few seconds although everything fits. Unless memory
+ * is scarce, the waits must therefore show in the average of a minute too.
  */
 export function shortMemory(
-  { somePercent, freeMB, totalMB }: MemoryState,
+  { somePercent, minutePercent, freeMB, totalMB }: MemoryState,
   { pressedPercent, spareMB }: Pick<BalanceSettings, 'pressedPercent' | 'spareMB'>,
 ): number {
   const minFreeMB = Math.min(spareMB, hostReserveMB(totalMB));
-  if (freeMB >= minFreeMB && (somePercent < pressedPercent || freeMB > totalMB / 2)) return 0;
+  const isScarce = freeMB < Math.max(hostReserveMB(totalMB), totalMB * WANTED_FREE);
+  const waitPercent = isScarce ? somePercent : Math.min(somePercent, minutePercent);
+  if (freeMB >= minFreeMB && (waitPercent < pressedPercent || freeMB > totalMB / 2)) return 0;
   return Math.max(1, Math.ceil(Math.max(minFreeMB, totalMB * WANTED_FREE) - freeMB));
 }

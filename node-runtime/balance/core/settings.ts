@@ -61,7 +61,7 @@ export interface BalanceSettings {
   readonly hopWindowMs: number;
   /** A job whose terminal was used this recently is interactive and does not migrate for load. */
   readonly interactiveMs: number;
-  /** The memory pressure (PSI `some` avg10, percent) at which a guest is evicted, and the MB a target keeps free. */
+  /** The memory pressure (PSI `some`, percent) at which a guest is evicted, and the MB a target keeps free. */
   readonly pressedPercent: number;
   readonly spareMB: number;
 }

@@ -30,8 +30,13 @@ test('the schedstat of a task gives its run time and its wait time', (t) => {
 
 test('the memory state comes from MemAvailable and the pressure stall information', (t) => {
   const meminfo = 'MemTotal:         524288 kB\nMemFree:  1 kB\nMemAvailable:    131072 kB\n';
-  const pressure = 'some avg10=12.34 avg60=0.00 avg300=0.00 total=0\nfull avg10=9.00 avg60=0.00 avg300=0.00 total=0\n';
-  t.deepEqual(parseMemoryState(meminfo, pressure), { somePercent: 12.34, freeMB: 128, totalMB: 512 });
+  const pressure = 'some avg10=12.34 avg60=5.60 avg300=0.00 total=0\nfull avg10=9.00 avg60=0.00 avg300=0.00 total=0\n';
+  t.deepEqual(parseMemoryState(meminfo, pressure), {
+    somePercent: 12.34,
+    minutePercent: 5.6,
+    freeMB: 128,
+    totalMB: 512,
+  });
   t.is(parseMemoryState(meminfo, '').somePercent, 0);
 });
 
