@@ -80,6 +80,7 @@ export const OWNERS: Readonly<Record<string, readonly [string] | readonly [strin
   'node-runtime/hpc/': ['hpc'],
   'node-runtime/job/': ['guests', 'isolation'],
   'node-runtime/linux/': ['guests'],
+  'node-runtime/linux/cgroup-memory': ['memory'],
   'node-runtime/membership/': ['room', 'membership'],
   'node-runtime/mfs/': ['mfs'],
   'node-runtime/model/': ['moves', 'upgrade'],

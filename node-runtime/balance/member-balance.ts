@@ -59,7 +59,7 @@ export class MemberBalance implements BalanceHost, HomeBalance, Disposable {
   /** Whether a guest counts by its readings, rather than by its reservation here or on another member. */
   readonly #isMetered = (key: string) => !this.#leaving.has(key) && !this.#arrivals.has(key);
   readonly #shellArrived = () => void (this.#closed || this.#balancer.shellArrived());
-  #memory: MemoryState = { somePercent: 0, minutePercent: 0, freeMB: 0, totalMB: 0 };
+  #memory: MemoryState = { somePercent: 0, minutePercent: 0, freeMB: 0, protectedMB: 0, totalMB: 0 };
   #lastReceivedMs = Number.NEGATIVE_INFINITY;
   #blockedUntilMs = Number.NEGATIVE_INFINITY;
   #expelling = 0;

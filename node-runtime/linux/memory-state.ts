@@ -1,11 +1,13 @@
 // Reads memory usage and memory pressure from /proc.
+import { ownProtectedCache } from './cgroup-memory.ts';
 import { readText } from './read-text.ts';
 
 const KB = 1024;
 const MB = 1024 * KB;
 
-export function memoryState(): ReturnType<typeof parseMemoryState> {
-  return parseMemoryState(readText('/proc/meminfo'), readText('/proc/pressure/memory'));
+export function memoryState(): ReturnType<typeof parseMemoryState> & { readonly protectedMB: number } {
+  const state = parseMemoryState(readText('/proc/meminfo'), readText('/proc/pressure/memory'));
+  return { ...state, protectedMB: ownProtectedCache() / MB };
 }
 
 /** The bytes of memory that are available to a new program (MemAvailable). */

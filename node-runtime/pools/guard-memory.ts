@@ -5,7 +5,8 @@ import { missingControllers } from '../host/linux/guest-cgroup.ts';
 import { availableBytes, freeDiskSwapBytes } from '../linux/memory-state.ts';
 import type { HomeOps } from '../model/guest-ops.ts';
 import { type GuardedGuest, MemoryGuard, type MemoryGuardDeps } from './core/memory-guard.ts';
-import { openMemoryAlarm, ownProtectedCache, readCgroupMemory, setMemoryHigh } from './linux/memory-alarm.ts';
+import { ownProtectedCache, readCgroupMemory } from '../linux/cgroup-memory.ts';
+import { openMemoryAlarm, setMemoryHigh } from './linux/memory-alarm.ts';
 
 export interface GuardMemoryDeps extends Pick<MemoryGuardDeps, 'clock' | 'log'> {
   /** The parent directory of the guests' cgroups. */

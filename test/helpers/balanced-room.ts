@@ -102,7 +102,13 @@ export class BalancedRoom {
       members: () => viewsOf([...room.members.values()], overlay),
       read: () => ({
         cpu: { ms: this.totalMs.get(name) ?? 0, waits: true },
-        memory: { somePercent: 0, minutePercent: 0, freeMB: this.freeMB.get(name) ?? FREE_MB, totalMB: 2 * FREE_MB },
+        memory: {
+          somePercent: 0,
+          minutePercent: 0,
+          protectedMB: 0,
+          freeMB: this.freeMB.get(name) ?? FREE_MB,
+          totalMB: 2 * FREE_MB,
+        },
         guests: [...host.guests.values()].map((guest) => this.#read(guest)),
       }),
       cpus: () => this.#cpusOf(name),

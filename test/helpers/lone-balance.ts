@@ -19,7 +19,7 @@ export function loneBalance(self: NodeView, cpus: number, guests: () => readonly
     members: () => [self],
     read: () => ({
       cpu: { ms: 0, waits },
-      memory: { somePercent: 0, minutePercent: 0, freeMB: 1024, totalMB: 2048 },
+      memory: { somePercent: 0, minutePercent: 0, protectedMB: 0, freeMB: 1024, totalMB: 2048 },
       guests: readGuests(guests(), clock, waits),
     }),
     cpus: () => cpus,

@@ -10,6 +10,8 @@ export interface MemoryState {
   readonly minutePercent: number;
   /** MemAvailable in MB. */
   readonly freeMB: number;
+  /** The part of `freeMB` that jobs cannot get, because the kernel keeps the agent's program cached. */
+  readonly protectedMB: number;
   readonly totalMB: number;
 }
 
@@ -25,12 +27,13 @@ const WANTED_FREE = 1 / 16;
  * is scarce, the waits must therefore show in the average of a minute too.
  */
 export function shortMemory(
-  { somePercent, minutePercent, freeMB, totalMB }: MemoryState,
+  { somePercent, minutePercent, freeMB, protectedMB, totalMB }: MemoryState,
   { pressedPercent, spareMB }: Pick<BalanceSettings, 'pressedPercent' | 'spareMB'>,
 ): number {
   const minFreeMB = Math.min(spareMB, hostReserveMB(totalMB));
-  const isScarce = freeMB < Math.max(hostReserveMB(totalMB), totalMB * WANTED_FREE);
+  const wantedMB = Math.max(minFreeMB, totalMB * WANTED_FREE);
+  const isScarce = freeMB - protectedMB < wantedMB;
   const waitPercent = isScarce ? somePercent : Math.min(somePercent, minutePercent);
   if (freeMB >= minFreeMB && (waitPercent < pressedPercent || freeMB > totalMB / 2)) return 0;
-  return Math.max(1, Math.ceil(Math.max(minFreeMB, totalMB * WANTED_FREE) - freeMB));
+  return Math.max(1, Math.ceil(wantedMB - freeMB));
 }

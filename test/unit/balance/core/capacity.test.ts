@@ -118,20 +118,22 @@ test('concurrent migrations are limited by number and by transfer time', (t) => 
 
 test('a member is under memory pressure if tasks wait for memory or almost none is free', (t) => {
   const short = (somePercent: number, freeMB: number) =>
-    shortMemory({ somePercent, minutePercent: somePercent, freeMB, totalMB: 1024 }, BALANCE);
+    shortMemory({ somePercent, minutePercent: somePercent, freeMB, protectedMB: 0, totalMB: 1024 }, BALANCE);
   t.is(short(0, 100), 0);
   t.is(short(9.9, 40), 0);
   t.is(short(10, 24), 40);
   t.is(short(0, 14), 50);
   t.is(short(30, 500), 1, 'waiting tasks count although some memory is free');
+  t.is(short(30, 600), 0, 'but not while half of it is free');
 });
 
 test('a short burst of waits is memory pressure only if memory is scarce', (t) => {
   // A node with 256 MB reported these averages and 91 MB after it had restored an idle job of 9 MB.
-  const burst = { somePercent: 10.75, minutePercent: 3.16, freeMB: 91, totalMB: 212 };
+  const burst = { somePercent: 10.75, minutePercent: 3.16, freeMB: 91, protectedMB: 40, totalMB: 212 };
   const short = (changes) => shortMemory({ ...burst, ...changes }, BALANCE);
   t.is(short({}), 0);
-  t.is(short({ freeMB: 47 }), 1, 'less than the reserve is free');
+  t.is(short({ freeMB: 60 }), 1, "most of the free memory is the agent's cache");
+  t.is(short({ freeMB: 60, protectedMB: 0 }), 0);
   t.is(short({ freeMB: 400, totalMB: 8192 }), 112, 'less than a sixteenth is free');
   t.is(short({ minutePercent: 10 }), 1, 'the waits continue');
   t.is(short({ somePercent: 2, minutePercent: 30 }), 0, 'the waits have ended');
