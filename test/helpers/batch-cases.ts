@@ -14,6 +14,8 @@ export interface BatchCase extends Setup {
 interface Input extends Setup {
   readonly options: readonly string[];
   readonly lists: readonly string[];
+  /** The same lists without the arguments that have no partner in a linked list. */
+  readonly pairedLists?: readonly string[];
   /** What may stand in braces to select one argument: positions or names. */
   readonly columns: readonly string[];
   /** Whether {} is always a single argument. */
@@ -117,6 +119,21 @@ const LIBRARY = { 'lib.sh': 'count=$#; set -- replaced\n' };
 const FUNCTION = { 'BASH_FUNC_show%%': '() { local all=("$@"); printf "(%s)" "${all[@]}"; }' };
 
 const bytes = (text: string) => Buffer.from(text).toString('latin1');
+const asLines = (names: readonly string[]) => bytes(`${names.join('\n')}\n`);
+
+/** Shortens linked lists to the shortest of them. Each source is a separator with its words or its file. */
+function withoutUnpaired(sources: readonly string[][], files: Readonly<Record<string, string[]>>): string[] {
+  const groups: string[][][] = [];
+  for (const [separator = '', ...words] of sources) {
+    if (!separator.endsWith('+')) groups.push([]);
+    groups.at(-1)?.push(separator.startsWith('::::') ? words.flatMap((file) => files[file] ?? []) : words);
+  }
+  if (groups.length === sources.length) return sources.flat();
+  return groups.flatMap((group) => {
+    const length = Math.min(...group.map((list) => list.length));
+    return group.flatMap((list, at) => [at === 0 ? ':::' : ':::+', ...list.slice(0, length)]);
+  });
+}
 
 export class BatchCases {
   readonly #fuzz: Fuzz;
@@ -145,9 +162,11 @@ export class BatchCases {
     const start = ['-k', `-j${1 + this.#fuzz.below(3)}`, ...input.options, ...grouping, ...output, ...options];
     const usesBash = ours.some((word) => word.startsWith('show')) || this.#chance(2);
     const shell = usesBash ? '/bin/bash' : '/bin/sh';
+    // While an argument without a partner is unread, GNU parallel does not share a full last job among the CPUs.
+    const theirLists = grouping.join(' ') === '-X -n2' ? (input.pairedLists ?? input.lists) : input.lists;
     return {
       ours: [...start, ...ours, ...input.lists],
-      theirs: [...start, ...theirs, ...input.lists],
+      theirs: [...start, ...theirs, ...theirLists],
       mayRefuse,
       files: { ...LIBRARY, ...input.files },
       stdin: input.stdin ?? '',
@@ -183,22 +202,28 @@ export class BatchCases {
     const trim = areDistinct || !this.#chance(8) ? [] : ['--trim', this.#pick(['l', 'r', 'lr'])];
     const columns = [...Array.from({ length: count }, (_, at) => String(at + 1)), '-1'];
     const common = { columns, isSingle: count === 1 };
-    const lines = () => bytes(`${this.#names(areDistinct).join('\n')}\n`);
-    if (count === 1 && this.#chance(4)) return { ...common, options: trim, lists: [], stdin: lines() };
-    const anyNames = () => [...this.#names(areDistinct), ...(areDistinct ? [] : [this.#pick(NOT_LINES)])];
+    const names = () => this.#names(areDistinct);
+    if (count === 1 && this.#chance(4)) return { ...common, options: trim, lists: [], stdin: asLines(names()) };
+    const anyNames = () => [...names(), ...(areDistinct ? [] : [this.#pick(NOT_LINES)])];
     if (count === 1 && this.#chance(4))
       return { ...common, options: ['-0'], lists: [], stdin: bytes(`${anyNames().join('\0')}\0`) };
     if (this.#chance(6))
       return { ...common, options: ['-0'], lists: columns.slice(0, count).flatMap(() => [':::', ...anyNames()]) };
     const link = count > 1 && this.#chance(4) ? ['--link'] : [];
     const hasArgFile = this.#chance(5);
-    const lists = columns.slice(hasArgFile ? 1 : 0, count).flatMap((position) => {
+    const sources = columns.slice(hasArgFile ? 1 : 0, count).map((position) => {
       // After -a, GNU parallel links the wrong lists.
       const plus = Number(position) > 1 && !hasArgFile && link.length === 0 && this.#chance(4) ? '+' : '';
-      return this.#chance(4) ? [`::::${plus}`, `list${position}`] : [`:::${plus}`, ...this.#names(areDistinct)];
+      return this.#chance(4) ? [`::::${plus}`, `list${position}`] : [`:::${plus}`, ...names()];
     });
-    const files = { list1: lines(), list2: lines(), list3: lines() };
-    return { ...common, options: [...trim, ...link, ...(hasArgFile ? ['-a', 'list1'] : [])], lists, files };
+    const contents = { list1: names(), list2: names(), list3: names() };
+    return {
+      ...common,
+      options: [...trim, ...link, ...(hasArgFile ? ['-a', 'list1'] : [])],
+      lists: sources.flat(),
+      pairedLists: withoutUnpaired(sources, contents),
+      files: Object.fromEntries(Object.entries(contents).map(([file, content]) => [file, asLines(content)])),
+    };
   }
 
   /** A table with separators or as CSV, and with or without a header. */
