@@ -106,6 +106,7 @@ function addPrograms(data: PackageFiles, head: RootTree): void {
     // Debian Policy 8.1: of the shared libraries, only the loader is executable.
     const isLibrary = /\/lib\/(?!ld-linux)[^/]+$/.test(name);
     if (entry.kind === 'file') data.addFile(`usr/lib/${name}`, entry.source, isLibrary ? 0o644 : entry.mode);
+    else data.tree.add(`./usr/lib/${name}`, entry);
   }
   data.tree.add('./usr/bin/plumpos', { kind: 'link', target: '../lib/plumpos/bin/plumpos' });
 }

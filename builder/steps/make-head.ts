@@ -42,7 +42,7 @@ export async function makeHead(context: BuildContext): Promise<string | undefine
     epoch: plan.list.epoch,
     launcher: LAUNCHER,
     debian: await hashFolder(path.join(plan.root, DEBIAN_FILES)),
-    recipe: 4,
+    recipe: 5,
   };
   const result = await cache.result('head', inputs, async (directory) => {
     const work = path.join(context.work, 'head');

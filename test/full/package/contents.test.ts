@@ -1,10 +1,12 @@
 // What plumpos.deb contains, as lintian, man, zsh and fish see it.
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
+import { zstdDecompressSync } from 'node:zlib';
 import test from 'ava';
 import { execa } from 'execa';
 import { openTools } from '#builder/host/open-tools.ts';
 import { VERSION } from '#runtime/base/version.ts';
+import { finalFolder } from '../../helpers/boots.ts';
 import { folderWith } from '../../helpers/folder-with.ts';
 import { DEB } from '../../helpers/head-package.ts';
 
@@ -37,6 +39,15 @@ test.serial('apt sees the package as an upgrade from every build of the previous
   const { stdout: version } = await execa('dpkg-deb', ['--field', DEB, 'Version']);
   t.true(version.startsWith(`${VERSION.replace('-', '~')}+`), version);
   await t.notThrowsAsync(execa('dpkg', ['--compare-versions', version, 'gt', '7.0.0~alpha.1+ffffffff']));
+});
+
+test.serial('the package has every file and link of the tarball, and adds only the completion', async (t) => {
+  const cwd = folderWith(t, []);
+  await execa('tar', ['-x'], { cwd, input: zstdDecompressSync(readFileSync(path.join(finalFolder, 'head.tar.zst'))) });
+  await execa('dpkg-deb', ['-x', DEB, '.'], { cwd });
+  const options = { cwd, reject: false, lines: true, env: { LC_ALL: 'C' } } as const;
+  const { stdout } = await execa('diff', ['-rq', '--no-dereference', 'plumpos', 'usr/lib/plumpos'], options);
+  t.deepEqual(stdout, ['Only in usr/lib/plumpos: share']);
 });
 
 test.serial('the package has the manual page, and not the key', async (t) => {
