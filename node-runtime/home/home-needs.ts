@@ -36,7 +36,9 @@ const SYSTEM_V_REASON = 'its semaphores, queues and memory exist only on this ma
 export function findHomeNeeds(request: RunRequest, context: NeedsContext): HomeNeeds {
   const { argv, env, extras = [] } = request.program;
   const clues = findClues({ cwd: context.cwd, argv, env, lines: request.clues });
-  const databases = request.databases.map((file) => ({
+  // The deputy has found the databases that are in WAL mode already. The command may create or convert the others.
+  const walFiles = new Set([...request.databases, ...(clues.asksForWal ? clues.databases : [])]);
+  const databases = [...walFiles].map((file) => ({
     path: file,
     isOpen: inspect(`${file}-shm`, context, () => true) === true,
   }));
@@ -61,6 +63,7 @@ export function findHomeNeeds(request: RunRequest, context: NeedsContext): HomeN
     // With --home the user lets the job migrate, and it has System V objects of its own.
     ...(clues.callsFlock && request.where !== 'home' ? [{ path: 'flock', reason: DIRECTORY_LOCK_REASON }] : []),
     ...(clues.usesSystemV && request.where !== 'home' ? [{ path: 'System V IPC', reason: SYSTEM_V_REASON }] : []),
+    ...(clues.asksForWal && databases.length === 0 ? [{ path: 'SQLite', reason: WAL_REASON }] : []),
   ];
   return {
     used: context.isSentAway ? certain : [...certain, ...suspected],

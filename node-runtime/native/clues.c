@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -78,14 +79,32 @@ int clues_mention(const char *text)
 	return strstr(script, text) != NULL;
 }
 
-static int is_clue(const char *line, size_t length)
+static int has_mark(const char *line, size_t length, const char *const *marks)
 {
-	static const char *const marks[] = { "flock", "/dev/shm/", "semget", "msgget", "shmget", "sem_get",
-		                             "msg_get_queue", "sysv_ipc", "IPC::" };
-	for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++)
-		if (memmem(line, length, marks[i], strlen(marks[i])) != NULL)
+	for (; *marks != NULL; marks++)
+		if (memmem(line, length, *marks, strlen(*marks)) != NULL)
 			return 1;
 	return 0;
+}
+
+/* Adds a record for each of the first lines that have one of the marks. Returns these lines, until the next call. */
+static const char *describe_lines(struct text *request, const char *const *marks)
+{
+	static char lines[MAX_CLUES * (MAX_CLUE_BYTES + 1) + 1];
+	char *end = lines;
+	int count = 0;
+	*end = 0;
+	for (const char *line = script; *line != 0 && count < MAX_CLUES;) {
+		size_t length = strcspn(line, "\n");
+		if (has_mark(line, length, marks)) {
+			int kept = length < MAX_CLUE_BYTES ? (int)length : MAX_CLUE_BYTES;
+			text_record(request, "clue=%.*s", kept, line);
+			end += sprintf(end, "%.*s\n", kept, line);
+			count++;
+		}
+		line += length + (line[length] != 0);
+	}
+	return lines;
 }
 
 static void describe_special_files(struct text *request)
@@ -104,15 +123,11 @@ static void describe_special_files(struct text *request)
 
 void clues_describe(struct text *request, char **env)
 {
-	int count = 0;
-	for (const char *line = script; *line != 0 && count < MAX_CLUES;) {
-		size_t length = strcspn(line, "\n");
-		if (is_clue(line, length)) {
-			text_record(request, "clue=%.*s", length < MAX_CLUE_BYTES ? (int)length : MAX_CLUE_BYTES, line);
-			count++;
-		}
-		line += length + (line[length] != 0);
-	}
+	static const char *const calls[] = { "flock",  "journal_mode", "JOURNAL_MODE",  "/dev/shm/", "semget", "msgget",
+		                             "shmget", "sem_get",      "msg_get_queue", "sysv_ipc",  "IPC::",  NULL };
+	/* These lines are counted separately, because many that have `self.db` would push out the others. */
+	static const char *const databases[] = { ".db", ".sqlite", NULL };
+	describe_lines(request, calls);
 	describe_special_files(request);
-	describe_wal_databases(request, args, env);
+	describe_wal_databases(request, args, describe_lines(request, databases), env);
 }

@@ -120,7 +120,7 @@ static void try_words(struct search *search, const char *text, size_t length)
 	}
 }
 
-void describe_wal_databases(struct text *request, char **program, char **env)
+void describe_wal_databases(struct text *request, char **program, const char *script, char **env)
 {
 	struct search search = { .request = request, .env = env };
 	size_t budget = MAX_TEXT_BYTES;
@@ -133,4 +133,5 @@ void describe_wal_databases(struct text *request, char **program, char **env)
 		try_words(&search, arg, length);
 		budget -= length;
 	}
+	try_words(&search, script, strlen(script));
 }

@@ -4,7 +4,10 @@
 
 #include "text.h"
 
-/* Adds a record `database=REAL_PATH` for each. An argument may be a whole shell command. `env` may be NULL. */
-void describe_wal_databases(struct text *request, char **program, char **env);
+/*
+ * Adds a record `database=REAL_PATH` for each. An argument may be a whole shell command. `script` has the lines of the
+ * command's script that may name a database. `env` may be NULL.
+ */
+void describe_wal_databases(struct text *request, char **program, const char *script, char **env);
 
 #endif

@@ -68,6 +68,14 @@ test.serial('a WAL database inside a shell command is found by its content, and 
     t.regex(await whyOf('', `'${command}'`), /it uses \S+\/my results: a SQLite database in WAL mode/, command);
 });
 
+test.serial('a WAL database that only the script names keeps a job at home, even before it exists', async (t) => {
+  const toWal = "db.execute('pragma journal_mode=wal')";
+  t.regex(await whyOf("db = connect('wal.db')"), /it uses \S+\/wal\.db: a SQLite database in WAL mode/);
+  t.regex(await whyOf(`db = connect('new.db')\n${toWal}`), /it uses \S+\/new\.db: a SQLite database in WAL mode/);
+  t.regex(await whyOf(`${'self.db.commit()\n'.repeat(40)}${toWal}`), /it uses SQLite: a SQLite database in WAL mode/);
+  t.notRegex(await whyOf("db = connect('delete.db')"), /SQLite/);
+});
+
 test.serial("a job that stays at home reads and writes home's /dev/shm", async (t) => {
   const name = `/dev/shm/plumpos-needs-${process.pid}`;
   t.is(await output(`echo in >${name}; plumpos run mv ${name} ${name}.out; cat ${name}.out; rm ${name}.out`), 'in\n');

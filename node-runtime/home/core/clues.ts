@@ -17,6 +17,10 @@ export interface Clues {
   readonly callsFlock: boolean;
   /** It looks up System V semaphores, message queues or shared memory. */
   readonly usesSystemV: boolean;
+  /** The files whose names are those of SQLite databases. */
+  readonly databases: readonly string[];
+  /** It switches a database to WAL mode. */
+  readonly asksForWal: boolean;
   /** The entries of /dev/shm that it names, and whether a whole argument names them. */
   readonly sharedMemory: readonly { readonly path: string; readonly isArgument: boolean }[];
 }
@@ -28,6 +32,7 @@ const MAX_TEXT_BYTES = 32 * 1024;
 const MAX_CLUE_PATHS = 16;
 
 const SEPARATORS = /[\s'"`;|&()<>=,:?]+/;
+const DATABASE = /.\.(?:db3?|sqlite3?)$/;
 const SHARED_MEMORY = /^\/dev\/shm\/[^/]+/;
 const FLOCK =
   /\bflock(?: +(?:-[a-zA-Z]*[wE]|--(?:wait|timeout|conflict-exit-code)) +\S+| +-\S+){0,8} +["']?([^\s'"`;|&()<>]{1,4096})/g;
@@ -49,6 +54,8 @@ export function findClues({ cwd, argv, env, lines }: CommandText): Clues {
     locked: distinct(files([...text.matchAll(FLOCK)].map(([, name = '']) => name))),
     callsFlock: /\bflock ?\(/.test(text),
     usesSystemV: SYSTEM_V.test(text),
+    databases: distinct(files([...values, ...words].filter((word) => DATABASE.test(word) && !/[\s'"]/.test(word)))),
+    asksForWal: /journal_mode\W{1,4}wal/i.test(text),
     sharedMemory: inMemory([...named, ...words, ...variables]).map((entry) => ({
       path: entry,
       isArgument: named.includes(entry),

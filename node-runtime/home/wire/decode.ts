@@ -202,7 +202,7 @@ function runOf(records: Records): RunRequest {
     publish: (records.get('publish') ?? []).map(portOf),
     files: records.get('file') ?? [],
     unreadable: (records.get('unreadable') ?? []).slice(0, MAX_CLUES),
-    clues: (records.get('clue') ?? []).slice(0, MAX_CLUES),
+    clues: (records.get('clue') ?? []).slice(0, 2 * MAX_CLUES),
     specials: (records.get('special') ?? []).slice(0, MAX_CLUES),
     databases: (records.get('database') ?? []).slice(0, MAX_CLUES),
     dropped: numbers(records, 'dropped', MAX_FD, MAX_EXTRAS),

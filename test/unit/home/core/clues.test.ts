@@ -11,6 +11,12 @@ test('the paths that flock locks are found behind its options, with exported var
   t.deepEqual(cluesOf(['./flocking', 'flock.csv', '--flock-size=9']).locked, []);
 });
 
+test('databases are found in options and scripts', (t) => {
+  const clues = cluesOf(['tool', '--db=../a.sqlite'], ["connect('b.db').execute('PRAGMA journal_mode = WAL')"]);
+  t.deepEqual([clues.databases, clues.asksForWal], [['/a.sqlite', '/work/b.db'], true]);
+  t.false(cluesOf(['sqlite3', 'b.db', 'pragma journal_mode=delete']).asksForWal);
+});
+
 test('an entry of /dev/shm is found in an argument, a script or a variable', (t) => {
   t.deepEqual(cluesOf(['tool', '--in=/dev/shm/a/b', 'cat /dev/shm/c'], [], ['X=/dev/shm/d']).sharedMemory, [
     { path: '/dev/shm/a', isArgument: true },
