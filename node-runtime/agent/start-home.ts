@@ -12,6 +12,7 @@ import { Home } from '../home/core/home.ts';
 import { recordAfterReboot } from '../home/core/job-outcome.ts';
 import { JobFiles, readFormerAddresses } from '../home/journal.ts';
 import { memberFile } from '../home/member-file.ts';
+import { MachinePids } from '../home/linux/pid-space.ts';
 import { USER_FILES } from '../home/linux/user-files.ts';
 import { RelayFiles } from '../home/relay-files.ts';
 import type { HostRequestGuard } from '../host/core/host-request-guard.ts';
@@ -70,6 +71,7 @@ export function startHome(services: AsyncDisposableStack, deps: JobsDeps, parts:
       journal,
       memory: memberFileOf(deps),
       relay,
+      pids: new MachinePids(path.join(PATHS.run, 'pid-ranges.json'), clock, deps.log),
       host: (member) => withFaults('home', member === self ? withFaults('host', guard.for(self)) : client.host(member)),
       ping: async (member) => (member === self ? undefined : client.ping(member)),
       members,

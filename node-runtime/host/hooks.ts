@@ -4,9 +4,10 @@ import { MFS_HOOK } from './files/mfs-hook.ts';
 import { GUARD_HOOK } from './guard/guard-hook.ts';
 import type { GuestHook } from './guest-hook.ts';
 import { RESET_HOOK } from './source/reset-hook.ts';
+import { PID_COUNTER_HOOK } from './tasks/pid-counter-hook.ts';
 
 /**
  * The hooks are called in this order. The guard must write the registers of the restored threads before the hook for
  * locks injects system calls into them.
  */
-export const GUEST_HOOKS: readonly GuestHook[] = [MFS_HOOK, GUARD_HOOK, LOCKS_HOOK, RESET_HOOK];
+export const GUEST_HOOKS: readonly GuestHook[] = [MFS_HOOK, GUARD_HOOK, LOCKS_HOOK, RESET_HOOK, PID_COUNTER_HOOK];

@@ -8,6 +8,7 @@ import type { NodeConfig } from '../model/node-config.ts';
 import type { Role } from '../model/roles.ts';
 import type { Check, MigrationStatus, NicStatus, Status } from '../model/status.ts';
 import { bootTime, type MachineFacts } from '../linux/machine-facts.ts';
+import { readPidMax } from '../linux/pid-max.ts';
 
 /** The description of the machine on which the agent runs. */
 export interface AgentIdentity {
@@ -40,7 +41,7 @@ export function ownName(config: NodeConfig): string {
   return config.hostname ?? os.hostname().split('.')[0] ?? 'plumpos';
 }
 
-/** Returns the facts that change with leases, cables, the role and the result of the CRIU test. */
+/** Returns the facts that change with leases, cables, the role, sysctls and the result of the CRIU test. */
 export function changingFacts(
   identity: AgentIdentity,
   nics: readonly NicStatus[],
@@ -56,6 +57,7 @@ export function changingFacts(
     mapped: by === 'map',
     criu: identity.migration.usableVersion,
     role: identity.role(),
+    pidMax: readPidMax(),
     ...linkOf(usable),
     ...identity.condition?.announced,
   };

@@ -1,5 +1,5 @@
 // The values on which the C programs and the TypeScript must agree. The compiler gets each one as a macro of this name.
-import { HOMEFS_TYPE, INODE_BITS, MAX_EXTRAS, MAX_FORWARDED_PORTS } from './job-spec.ts';
+import { HOMEFS_TYPE, INODE_BITS, MAX_EXTRAS, MAX_FORWARDED_PORTS, MAX_PID } from './job-spec.ts';
 import { MAX_SHARES, MFS } from './mfs.ts';
 import { PATHS } from './paths.ts';
 import { FILE_PORTS, PORTS } from './ports.ts';
@@ -32,6 +32,7 @@ export const C_CONSTANTS = {
   /** The hidden command of the tools that parses the configuration file on its standard input for `run`. */
   RUN_DEFAULTS_COMMAND: 'internal-run-defaults',
   MAX_CAPTURED_PROCESSES: 256,
+  MAX_PID,
   MAX_EXTRAS,
   MAX_FORWARDED_PORTS,
   LAST_FILE_PORT: FILE_PORTS.last,

@@ -11,7 +11,7 @@ import {
   optional,
   text,
 } from '../base/decoder.ts';
-import { inodeText, type JobSpec, overlayAddressText, tokenText } from './job-spec.ts';
+import { decodePid, inodeText, type JobSpec, overlayAddressText, tokenText } from './job-spec.ts';
 import { decodeLoadFigures } from './load-figures.ts';
 import { CODE_TRAITS } from './cpu-rules.ts';
 
@@ -123,6 +123,8 @@ export const decodeDumpRecord = object({
   homeLocks: optional(list(lock)),
   /** The members on which the processes with these stack addresses made their last exec, for /mfs/lastexec. */
   execs: optional(list(object({ stack: integer(), member: overlayAddressText }))),
+  /** The PID that the job's next process or thread gets. Without it, the job counts from its `firstPid`. */
+  nextPid: optional(decodePid),
   /** The job was adapted as the dump's request asked. */
   isAdapted: optional(boolean),
 });

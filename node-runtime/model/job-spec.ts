@@ -18,6 +18,11 @@ import { CODE_TRAITS } from './cpu-rules.ts';
 
 const id32 = integer(0, 2 ** 32 - 2);
 
+/** The highest value that `kernel.pid_max` can have. */
+export const MAX_PID = 2 ** 22;
+/** A PID in a job, other than that of its shim. */
+export const decodePid = integer(2, MAX_PID);
+
 /** An IPv6 address of the overlay as the kernel writes it. */
 export const overlayAddressText = text({ max: 45, pattern: /^[0-9a-f:]+$/ });
 /** A secret token of 32 lower-case hexadecimal digits. */
@@ -196,9 +201,11 @@ const mathFlags = optional(list(text({ max: 32 }), 32));
 export const decodeJobSpec = object({
   user: decodeJobUser,
   /** PID of the program inside the job. It equals the deputy's PID. */
-  pid: integer(2, 2 ** 22),
+  pid: decodePid,
   /** PID of a captured process's parent, unless that is 1. A stand-in has it inside the job. */
-  parent: optional(integer(2, 2 ** 22)),
+  parent: optional(decodePid),
+  /** The start of the job's PID range, from which its new processes and threads count. Earlier releases had none. */
+  firstPid: optional(decodePid),
   hostName: bytes(64),
   cwd: bytes(4096),
   cwdInode: optional(inodeText),

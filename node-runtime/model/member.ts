@@ -44,6 +44,8 @@ export interface MemberEntry extends CpuFacts {
   readonly criu: string;
   readonly cpus: number;
   readonly memoryMB: number;
+  /** Its `kernel.pid_max`. It may be unable to restore a task whose PID is not below that. */
+  readonly pidMax?: number | undefined;
   /** MAC addresses of its wired NICs. They identify the machine after a reboot has given it a new key. */
   readonly macs: readonly string[];
   /** The speed of its fastest wired NIC in Mbit/s, if the driver reports one. */
@@ -79,7 +81,7 @@ export function withoutPredecessors<T extends Identity>(members: readonly T[]): 
 }
 
 /** Version of the protocol between members. A member with another version is listed as incompatible and not used. */
-export const PROTOCOL = 14;
+export const PROTOCOL = 15;
 /** From this protocol on, members answer direct calls, with which `off` and `reboot` reach an incompatible node. */
 export const FIRST_DIRECT_PROTOCOL = 13;
 

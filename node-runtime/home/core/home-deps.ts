@@ -10,6 +10,7 @@ import type { CheckpointStore } from './checkpoints/checkpoint-store.ts';
 import type { MemberMemory } from './host-liveness.ts';
 import type { Journal } from './job-table.ts';
 import type { Job } from '../../job/core/job.ts';
+import type { PidSpace } from './pid-ranges.ts';
 import type { Candidate } from './placement.ts';
 import type { UserFiles } from './user-files.ts';
 
@@ -108,6 +109,7 @@ export interface HomeDeps {
   readonly journal: Journal;
   readonly memory: MemberMemory;
   readonly relay: RelayTable;
+  readonly pids: PidSpace;
   host(member: string): HostOps;
   /**
    * Pings a member, with a much longer timeout than other requests have.

@@ -13,8 +13,9 @@ import { PlumpError } from '../../base/errors.ts';
 import type { HomeDeps } from './home-deps.ts';
 import type { Ended, JobHook, Recovery } from './hooks.ts';
 import type { JobTable } from './job-table.ts';
+import { takePidRange } from './pid-ranges.ts';
 
-interface Deps extends Pick<HomeDeps, 'self' | 'clock' | 'newToken'> {
+interface Deps extends Pick<HomeDeps, 'self' | 'clock' | 'newToken' | 'pids' | 'members'> {
   readonly table: JobTable;
   readonly hooks: readonly JobHook[];
 }
@@ -33,15 +34,17 @@ export class JobLife {
     this.#home = home;
   }
 
-  /** unplaced → reserving */
+  /** unplaced → reserving. A retry and a resume get a new PID range too, so that they meet no files of the lost copy. */
   chooseHost(
     job: Job,
     host: string,
-    { isCleared, ...facts }: { isCleared: boolean; local: boolean } & Partial<CpuNeed>,
+    { isCleared, ...facts }: { isCleared: boolean; local: boolean } & Partial<CpuNeed> & Pick<Job, 'restoredPids'>,
   ) {
     const { origin } = stateIn(job, 'unplaced');
     const copy = { host, generation: this.nextGeneration(job), token: this.#home.newToken() };
-    return this.#commit(job, { ...copy, ...facts, state: { name: 'reserving', origin, isCleared } });
+    const { pids, table, members } = this.#home;
+    const spec = { ...job.spec, firstPid: takePidRange(pids, table.all(), members()) };
+    return this.#commit(job, { ...copy, ...facts, spec, state: { name: 'reserving', origin, isCleared } });
   }
 
   /** Notes in `reserving` or `migrating` that the member has no stale copy of the user's jobs any more. */

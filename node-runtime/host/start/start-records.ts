@@ -29,6 +29,7 @@ export function programRecords({ spec, record }: Guest): ShimRecord[] {
   return [
     ['pid', String(spec.pid)],
     ['parent', String(spec.parent ?? 0)],
+    ['firstpid', String(spec.firstPid ?? 0)],
     ['umask', spec.umask.toString(8)],
     ['nice', String(spec.nice)],
     ['cwd', expectedFile(spec.cwd, isHomeFile(spec.mounts, spec.cwd) ? spec.cwdInode : undefined)],

@@ -119,6 +119,8 @@ export interface JobProgress {
   /** The copy that tests the job's checkpoint. It is independent of the state, and the journal stores it as stale. */
   readonly trial?: Move | undefined;
   readonly losses?: Losses;
+  /** The PIDs that its processes have kept from a checkpoint. They lie outside its present range. */
+  readonly restoredPids?: readonly number[];
 }
 
 export interface CpuBar {

@@ -58,6 +58,7 @@ function writeEntry(out: Writer, entry: MemberEntry): void {
   out.u32(entry.xsaveDisabled);
   writeCpuModel(out, entry.cpuModel);
   writeCondition(out, entry);
+  out.u32(entry.pidMax ?? 0);
   writeEndpoints(out, entry.endpoints.slice(0, LIMIT.endpoints));
   const macs = entry.macs.slice(0, LIMIT.macs);
   out.u8(macs.length);
@@ -90,6 +91,7 @@ export function readEntry(from: Reader, id: string, overlay: string): MemberEntr
     xsaveDisabled: from.u32('disabled XSAVE mask'),
     cpuModel: readCpuModel(from),
     ...readCondition(from),
+    ...readPidLimit(from),
     endpoints: readEndpoints(from),
     macs: Array.from({ length: from.u8('MACs', LIMIT.macs) }, () =>
       from
@@ -151,6 +153,11 @@ function readCondition(from: Reader): Pick<MemberEntry, 'linkMbit' | 'temperatur
     ...((flags & 1) !== 0 && { wifi: true }),
     ...((flags & 2) !== 0 && { onBattery: true }),
   };
+}
+
+function readPidLimit(from: Reader): Pick<MemberEntry, 'pidMax'> {
+  const pidMax = from.u32('pid_max');
+  return pidMax > 0 ? { pidMax } : {};
 }
 
 function writeEndpoints(out: Writer, endpoints: readonly Endpoint[]): void {

@@ -294,6 +294,7 @@ export class MoveRoom {
         alive,
       ),
       memory: this.files.memory,
+      pids: { position: 0, own: () => ({ max: 32_768, last: 500, inUse: [] }) },
       checkpoints: this.checkpoints.storeOf(alive),
       relay: killable(failsOnce(this.deputies.relay(), this.failing), alive),
       ...hostConnections(room, self, alive),

@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "native/io.h"
+#include "native/pid-counter.h"
 #include "process.h"
 
 enum { SIGACTION_BYTES = 32, NAME_BYTES = 16, MAX_XSTATE_BYTES = 32 * 1024 };
@@ -28,17 +29,16 @@ enum { IOPRIO_OF_THREAD = 1 };
 /* Creates a task with this id inside the job, and returns its id on the host. The rest of the job is frozen. */
 static pid_t clone_with_id(struct task *creator, uint64_t flags, pid_t id)
 {
-	int status = -1;
-	pid_t setter = fork();
-	if (setter == 0) {
-		int last = open("/proc/sys/kernel/ns_last_pid", O_WRONLY);
-		_exit(last < 0 || dprintf(last, "%d", (int)id - 1) < 0);
-	}
-	if (setter < 0 || waitpid(setter, &status, 0) < 0 || status != 0)
-		fail("setting the next pid", EPERM);
+	pid_t next = pid_counter_exchange(id);
+	if (next < 0)
+		fail("setting the next pid", errno);
 	if (must(task_call(creator, SYS_clone, flags), "clone") != id)
 		fail("keeping its pid", EEXIST);
-	return task_created();
+	pid_t created = task_created();
+	/* Later tasks get their ids from the job's own range. */
+	if (pid_counter_exchange(next) < 0)
+		fail("setting the next pid", errno);
+	return created;
 }
 
 void state_fork(struct process *parent, struct process *child)

@@ -77,8 +77,9 @@ export async function restoreOn(
   const step = unlessEnded(job);
   try {
     await home.staleCopies.untilCleared(job, member);
+    const restoredPids = checkpoint.dump.tasks.map(({ pid }) => pid);
     // Even at home the copy uses homefs, because CRIU must not open the job's files as root.
-    await step(() => home.life.chooseHost(job, member, { isCleared: true, local: false }));
+    await step(() => home.life.chooseHost(job, member, { isCleared: true, local: false, restoredPids }));
     const [host, ref, { generation, token }] = [home.host(member), currentRef(home.self, job), job];
     await step(() => host.reserve(ref, reservationFor(home, job, checkpoint, token)));
     const spec = await step(() => specFor(home, job, member, checkpoint.cpuFlags));
@@ -107,8 +108,8 @@ export async function restoreOn(
   }
 }
 
-/** The record of the dump, as the `restore` step needs it. */
-export function dumpOf({ dump }: Checkpoint): DumpRecord {
+/** The record of the dump, as the `restore` step needs it. Its PID counter is left out, because the job has a new range. */
+export function dumpOf({ dump: { nextPid: _nextPid, ...dump } }: Checkpoint): DumpRecord {
   // Tasks that were stopped at the checkpoint run again: the signal that continued them since is not repeated.
   const quiet = { ...dump.quiet, stopped: [] };
   // No server holds the checkpoint's locks any more, so their tickets are void.

@@ -9,8 +9,6 @@
 
 #include "native/records.h"
 
-enum { MAX_PID = 1 << 22 };
-
 long batch_take_parent(void)
 {
 	const char *text = getenv("PLUMPOS_PARENT");

@@ -145,6 +145,8 @@ _Noreturn void launch_when_asked(struct spec *spec)
 		fail("specification");
 	if (spec->is_early)
 		sandbox_refresh();
+	if (spec->first_pid > 0)
+		sandbox_count_pids_from((pid_t)spec->first_pid);
 	if (CPU_COUNT(&spec->cpus) > 0 && sched_setaffinity(0, sizeof spec->cpus, &spec->cpus) < 0)
 		fail("CPUs");
 	if (extras_connect(spec) < 0)

@@ -13,6 +13,7 @@
  * - settle JOB DIRECTORY PID…, adopt JOB PID… <LOCKS, own JOB DIRECTORY: see home-files.h.
  * - unrepair PID…: takes TCP sockets out of the repair mode in which CRIU left them.
  * - continue PID…: continues stopped processes without their noticing.
+ * - next-pid PID NEXT: see next-pid.h.
  * - flush DIRECTORY…: flushes the file systems of the directories, and prints a line for each failure.
  * - wait: does nothing. It is a job's program until a captured process replaces it.
  * - cpuid: prints the results of CPUID and XGETBV.
@@ -31,6 +32,7 @@
 #include "home-files.h"
 #include "digest.h"
 #include "identify.h"
+#include "next-pid.h"
 #include "parent.h"
 #include "run-criu.h"
 #include "runner.h"
@@ -71,12 +73,14 @@ int main(int argc, char **argv)
 		return sockets_unrepair(argv + 2);
 	if (argc > 2 && strcmp(command, "continue") == 0)
 		return continue_unnoticed(argv + 2);
+	if (argc == 4 && strcmp(command, "next-pid") == 0)
+		return next_pid_exchange(argv[2], argv[3]);
 	if (argc > 2 && strcmp(command, "flush") == 0)
 		return flush_directories(argv + 2);
 	while (argc == 2 && strcmp(command, "wait") == 0)
 		pause();
 	if (argc == 2 && strcmp(command, "cpuid") == 0)
 		return cpu_print();
-	fprintf(stderr, "usage: shim runner | criu -- PROGRAM... | access | describe | identify | digest | locks PID... | unlock PID... | relock PID... | settle JOB DIRECTORY PID... | adopt JOB PID... | own JOB DIRECTORY | unrepair PID... | continue PID... | flush DIRECTORY... | wait | cpuid\n");
+	fprintf(stderr, "usage: shim runner | criu -- PROGRAM... | access | describe | identify | digest | locks PID... | unlock PID... | relock PID... | settle JOB DIRECTORY PID... | adopt JOB PID... | own JOB DIRECTORY | unrepair PID... | continue PID... | next-pid PID NEXT | flush DIRECTORY... | wait | cpuid\n");
 	return 2;
 }

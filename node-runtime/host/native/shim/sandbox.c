@@ -13,9 +13,12 @@
 #include "failure.h"
 #include "mounts.h"
 #include "native/io.h"
+#include "native/pid-counter.h"
 
 /* The kernel reports each later change of the sandbox's mounts on this descriptor. */
 static int mount_table = -1;
+/* It is opened outside the sandbox, whose own /proc/sys is read-only. */
+static int pid_counter = -1;
 
 void reset_oom_score_adj(void)
 {
@@ -41,6 +44,7 @@ void sandbox_enter(const struct spec *spec)
 		fail("netns");
 	if (setsid() < 0 || (spec->host != NULL && sethostname(spec->host, strlen(spec->host)) < 0))
 		fail("host name");
+	pid_counter = pid_counter_open();
 	if (mounts_make(spec, &what) < 0)
 		fail(what);
 	if (mounts_enter(spec->root) < 0)
@@ -62,4 +66,10 @@ void sandbox_refresh(void)
 	if (has_changed)
 		fail("mounts");
 	close(mount_table);
+}
+
+void sandbox_count_pids_from(pid_t first)
+{
+	if (pid_counter < 0 || pid_counter_set(pid_counter, first) < 0)
+		pid_counter_advance(first);
 }

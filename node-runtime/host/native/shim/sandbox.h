@@ -16,4 +16,7 @@ void reset_oom_score_adj(void);
 /* Returns -1 for a job that uses this machine's network. */
 int open_netns(const struct spec *spec);
 
+/* Sets the pid of the next process or thread in the sandbox, as far as the kernel allows that. */
+void sandbox_count_pids_from(pid_t first);
+
 #endif

@@ -38,6 +38,7 @@ struct spec {
 	size_t limit_count;
 	long pid, umask;
 	long parent;     /* the pid of a stand-in for the program's parent (parent.h), or 0 */
+	long first_pid;  /* the pid of the program's first child or thread, or 0 */
 	long shares_ipc; /* the job sees this machine's System V objects */
 	long is_early;   /* the sandbox is made before its job is known */
 	int nice;
