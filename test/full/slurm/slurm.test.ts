@@ -93,6 +93,20 @@ test.serial('a job gets the files that have their names when it starts', async (
   t.is(await sh('cat result backup'), 'new\nold');
 });
 
+test.serial('a job finds in its log what it has just printed, at home and on a node', async (t) => {
+  const job = 'for i in $(seq 100); do seq 2000; echo step$i >&2; tail -n 1 own.log | grep -qx step$i || exit; done';
+  for (const host of ['head', 'n1'])
+    t.is(await sh(`sbatch -W -w ${host} -o own.log --wrap '${job}' >&2; wc -l <own.log`), '200100', host);
+});
+
+test.serial('no line is lost from a log that jobs share, reopen as /dev/stderr or have in /run', async (t) => {
+  const lines = 'for i in $(seq 200); do echo $SLURM_JOB_ID $i; done';
+  t.is(await sh(`sbatch -W -a 1-6 --open-mode=append -o all --wrap '${lines}' >&2; sort -u all | wc -l`), '1200');
+  t.is(await sh(`sbatch -W -w n1 -o again --wrap 'echo a; echo b >/dev/stderr' >&2; cat again`), 'a\nb');
+  await lab.on('head', 'install', '-d', '-o', 'alice', '/run/logs');
+  t.is(await sh(`sbatch -W -w n1 -o /run/logs/out --wrap 'echo a' >&2; cat /run/logs/out`), 'a');
+});
+
 test.serial("Nextflow's calls submit, poll and cancel its jobs", async (t) => {
   const run = (name: string, command: string) => `#!/bin/bash
 #SBATCH -J nf-ALIGN_(${name})
