@@ -1,4 +1,4 @@
-// Decides what becomes of a captured process's sockets. See "Sockets" in docs/internals/migration.md.
+// Decides what becomes of a captured process's sockets. See "Sockets" in docs/internals/capture.md.
 import { type Descriptor, descriptorsOf, OPEN, type ProcessTree } from './process.ts';
 import type { Surroundings } from './surroundings.ts';
 

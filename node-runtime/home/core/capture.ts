@@ -1,5 +1,5 @@
 // Coordinates the capture of an ordinary process into a job that has just started at home. See
-// docs/internals/migration.md.
+// docs/internals/capture.md.
 import { messageOf, PlumpError } from '../../base/errors.ts';
 import type { Job } from '../../job/core/job.ts';
 import { captureOf, endOf } from '../../job/core/job-state.ts';

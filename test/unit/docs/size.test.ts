@@ -7,17 +7,20 @@ const root = path.resolve(import.meta.dirname, '../../..');
 const REFERENCES = ['docs/api.md', 'docs/commands.md'];
 const textOf = (page: string) => readFileSync(path.join(root, page), 'utf8');
 
+const GENERATED = /<!-- generated[^]*?<!-- end -->/g;
+
 const BUDGETS = [
   { pages: 'README.md', maxWords: 900 },
-  { pages: 'docs/*.md', maxWords: 25_000 },
-  { pages: 'docs/internals/*.md', maxWords: 12_000 },
+  { pages: 'docs/*.md', maxWords: 3000 },
+  { pages: 'docs/internals/*.md', maxWords: 3000 },
 ];
 
 for (const { pages, maxWords } of BUDGETS) {
-  test(`${pages} has at most ${maxWords} words, as wc counts them`, (t) => {
-    const texts = globSync(pages, { cwd: root, exclude: REFERENCES }).map(textOf);
-    const words = texts.join('\n').match(/\S+/g)?.length ?? 0;
-    t.true(words > 0 && words <= maxWords, `${words} words`);
+  test(`each page of ${pages} has at most ${maxWords} written words, as wc counts them`, (t) => {
+    for (const page of globSync(pages, { cwd: root, exclude: REFERENCES })) {
+      const words = textOf(page).replace(GENERATED, '').match(/\S+/g)?.length ?? 0;
+      t.true(words > 0 && words <= maxWords, `${page} has ${words} words`);
+    }
   });
 }
 

@@ -1,6 +1,6 @@
 /*
  * capture: copies running processes into a job, and turns the first of them into the job's deputy
- * (docs/internals/migration.md).
+ * (docs/internals/capture.md).
  * Only the agent calls it, and sends one command per line. Numbers are hexadecimal, `=HEX` is a string of bytes, and
  * PID names an original or its copy.
  * - freeze PID START UID: stops the process and its descendants.

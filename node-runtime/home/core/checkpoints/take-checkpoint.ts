@@ -1,5 +1,5 @@
 // Takes one checkpoint. The host does the steps of a migration to home's disk, and is then resumed as after an abort.
-// See "Checkpoints" in docs/internals/migration.md.
+// See docs/internals/checkpoints.md.
 import { PlumpError } from '../../../base/errors.ts';
 import { settleBoth } from '../../../base/settle-both.ts';
 import { currentRef, type Job, refOf, STOPPED_STATUS } from '../../../job/core/job.ts';

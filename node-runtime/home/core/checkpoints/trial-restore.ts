@@ -1,5 +1,5 @@
 // Tests a stored checkpoint: a member restores it on an overlay of the job's files, and discards the copy unrun.
-// See "Trial restores" in docs/internals/migration.md.
+// See "Trial restores" in docs/internals/checkpoints.md.
 import { messageOf, PlumpError } from '../../../base/errors.ts';
 import { type Job, moveOf, refOf } from '../../../job/core/job.ts';
 import { hasEnded } from '../../../job/core/job-state.ts';

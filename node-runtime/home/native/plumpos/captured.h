@@ -1,4 +1,4 @@
-/* Sets up a deputy that a captured process has become by an injected exec (docs/internals/migration.md). */
+/* Sets up a deputy that a captured process has become by an injected exec (docs/internals/capture.md). */
 #ifndef PLUMPOS_CAPTURED_H
 #define PLUMPOS_CAPTURED_H
 
