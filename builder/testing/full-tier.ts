@@ -29,6 +29,8 @@ export const FULL_PARTS: readonly Part[] = [
   part('moves', 'cluster', 'many kinds of jobs migrate'),
   part('guests', 'cluster', "a remote job has home's files and streams, and outlives the agents"),
   part('lanes', 'cluster', 'jobs that follow each other in a lane find nothing of each other, and run once'),
+  part('together', 'cluster', 'sweeps of programs with common habits equal xargs -P (needs root)'),
+  part('pids', 'cluster', 'jobs have different PIDs, also after moves, resumes and restarts'),
   part('capture', 'cluster', 'ordinary processes migrate on request'),
   part('capture-ties', 'cluster', 'captured processes keep their sockets, locks, timers and deleted files'),
   part('everyday', 'cluster', "Debian's programs are captured and moved while they compute (needs root)"),

@@ -4,6 +4,7 @@ import { checkpointSteps, RIGHT_OUTPUT } from '../../helpers/checkpoint-steps.ts
 import { expectKindsAfterMoves } from '../../helpers/job-basics.ts';
 import { testCapturedState, testFilesAsAtHome } from '../../helpers/kernel-cases.ts';
 import { testNothingLeftBehind, virtualLabForJobs } from '../../helpers/lab-fixtures.ts';
+import { testPidRanges } from '../../helpers/pid-cases.ts';
 import { testZdtmIn } from '../../helpers/zdtm-tests.ts';
 
 const lab = virtualLabForJobs();
@@ -14,6 +15,7 @@ test.serial('memory, files, locks, sockets, timers and child processes leave hom
 
 testCapturedState(lab);
 testFilesAsAtHome(lab);
+testPidRanges(lab, 12);
 testZdtmIn(lab, 'cow00 fpu00 futex grow_map02 rseq00 timers vdso01'.split(' '));
 
 test.serial('a job whose node is cut off continues from its periodic checkpoint, and repeats no output', async (t) => {

@@ -1,0 +1,54 @@
+// A sweep on three members gives the result that the same commands give side by side on one PC.
+import test from 'ava';
+import { installPrograms, packedPrograms } from '../../helpers/example-programs.ts';
+import { upForJobs } from '../../helpers/jobs-room.ts';
+import { CAN_RUN_NATIVE, LabUnderTest } from '../../helpers/lab.ts';
+import { scriptFile, userShell } from '../../helpers/user-shell.ts';
+import { type Habit, HABIT_PACKAGES, HABITS, SCRATCH_BY_PID } from './habits.ts';
+
+const XARGS = 'seq 8 | xargs -P 4 -I {} sh -c "$(cat command)"';
+const BATCH = 'seq 8 | timeout 120 plumpos batch --joblog joblog "$(cat command)"';
+
+const lab = new LabUnderTest();
+const nativeTest = CAN_RUN_NATIVE ? test.serial : test.serial.skip;
+
+test.before(async () => {
+  if (!CAN_RUN_NATIVE) return;
+  const [programs] = await Promise.all([packedPrograms(HABIT_PACKAGES), upForJobs(lab, ['n1', 'n2'], '--native')]);
+  await installPrograms(lab, programs);
+});
+test.after.always(() => lab[Symbol.asyncDispose]());
+
+/** @throws if a job fails */
+function resultOf(habit: Omit<Habit, 'name'>, directory: string, sweep: string): Promise<string> {
+  const { job = '', before = '', command = './job {} >out.{}', result = 'cat out.*' } = habit;
+  const files = scriptFile('job', job) + scriptFile('command', command);
+  return userShell(lab, directory)(`set -e\n${files}${before}\n${sweep} >&2\n${result}`);
+}
+
+for (const [index, habit] of HABITS.entries())
+  nativeTest(`a sweep equals xargs -P with ${habit.name}`, async (t) => {
+    const plain = await resultOf(habit, `plain-${index}`, XARGS);
+    t.not(plain, '');
+    t.is(await resultOf(habit, `batch-${index}`, BATCH), plain);
+    t.is(await userShell(lab, `batch-${index}`)('tail -n +2 joblog | cut -f 2 | sort -u | wc -l'), '3');
+  });
+
+nativeTest('an array of a job file equals xargs -P with a file named by PID', async (t) => {
+  const before = scriptFile('array', '#!/bin/bash\n#SBATCH -a 1-8 -o out.%a\n./job $SLURM_ARRAY_TASK_ID');
+  const habit = { job: SCRATCH_BY_PID, before };
+  t.is(await resultOf(habit, 'array', 'sbatch --wait array'), await resultOf(habit, 'plain-array', XARGS));
+});
+
+nativeTest('a sweep equals xargs -P with a WAL database that only its script names', async (t) => {
+  const job = `#!/usr/bin/python3
+import sqlite3, sys, time
+db = sqlite3.connect('r.db', isolation_level=None)
+db.execute('insert into r values(?)', sys.argv[1:]); time.sleep(1)`;
+  const sql = 'python3 -m sqlite3 r.db';
+  const before = `${sql} 'pragma journal_mode=wal'; ${sql} 'create table r(n)'`;
+  const habit = { job, before, command: './job {}', result: `${sql} 'select n from r order by n'` };
+  const sweep = 'seq 8 | plumpos batch --joblog joblog ./job';
+  t.is(await resultOf(habit, 'wal', sweep), await resultOf(habit, 'plain-wal', XARGS));
+  t.is(await userShell(lab, 'wal')('tail -n +2 joblog | cut -f 2 | sort -u | wc -l'), '1');
+});
