@@ -7,8 +7,8 @@ import { ENTRY_LIMITS } from '#runtime/model/gossip-message.ts';
 
 const textOf = (file: string) => readFileSync(path.resolve(import.meta.dirname, '../../..', file), 'utf8');
 
-test('the npm package and the newest section of the changelog have the version, and gossip has room for it', (t) => {
+test('the npm package and the newest release in the changelog have the version, and gossip has room for it', (t) => {
   t.is(JSON.parse(textOf('package.json')).version, VERSION);
-  t.is(/^## (.*)/m.exec(textOf('CHANGELOG.md'))?.[1], VERSION);
+  t.is(/^## (?!Unreleased$)(.*)/m.exec(textOf('CHANGELOG.md'))?.[1], VERSION);
   t.true(VERSION.length <= ENTRY_LIMITS.release);
 });
