@@ -16,6 +16,7 @@ const FEATURE_OF = {
   'lab-agent': 'builder/lab',
   'lab-criu.so': 'builder/lab',
   'lab-tunnel': 'builder/lab',
+  'log-gate': 'node-runtime/submissions',
   mfs: 'node-runtime/mfs',
   plumpos: 'node-runtime/home',
   relay: 'node-runtime/job',

@@ -67,7 +67,9 @@ export async function compileNative(cache: StepCache, tools: Tools, root: string
  */
 export async function compileNativeI586(cache: StepCache, cross: CrossTools, root: string): Promise<StepResult> {
   const inputs = { sources: await cInputs(root), compiler: cross.versions, flags: [I586_COMPILER, ...I586_FLAGS] };
-  const names = IMAGE_PROGRAMS.filter((name) => !['criu-probe', ...TRACERS, 'mfs', 'stress-load'].includes(name));
+  const names = IMAGE_PROGRAMS.filter(
+    (name) => !['criu-probe', ...TRACERS, 'log-gate', 'mfs', 'stress-load'].includes(name),
+  );
   return cache.result('native-i586', inputs, async (directory) => {
     for (const name of names) {
       const args = [...I586_FLAGS, ...PREPROCESSOR_FLAGS, ...sourcesOf(root, name), '-o', path.join(directory, name)];

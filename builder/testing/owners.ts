@@ -100,7 +100,7 @@ export const OWNERS: Readonly<Record<string, readonly [string] | readonly [strin
   'node-runtime/rpc/': ['aborts', 'precopy'],
   'node-runtime/serve/': ['serve-network', 'serve'],
   'node-runtime/settings/': ['settings'],
-  'node-runtime/submissions/': ['sweeps'],
+  'node-runtime/submissions/': ['sweeps', 'slurm'],
   'node-runtime/terminal/': ['console'],
   'node-runtime/tools': ['hpc'],
   'node-runtime/web/': ['web'],

@@ -25,7 +25,6 @@ import { allowedMembers, type DatabaseUsers, placeWithDatabases } from './databa
 import { findHomeNeeds, type NeedsContext } from './home-needs.ts';
 import type { Outer } from './inner-jobs.ts';
 import { inheritedMask } from './core/outer-jobs.ts';
-import { withForwardedLogs } from './core/own-logs.ts';
 import type { StartRequest } from './core/new-job.ts';
 import type { Say } from './run-server.ts';
 
@@ -141,9 +140,7 @@ async function startAsAtHome(
   const { spec, options } = start;
   const isSentAway =
     typeof options.where === 'object' || !allowedMembers(deps.members, options).some(({ self }) => self);
-  const stdio = withForwardedLogs(spec.stdio, { ...mounts, mayRepeat: request.recovery !== undefined });
-  const program = { ...request.program, stdio };
-  const needs = findHomeNeeds({ ...request, program }, { cwd: spec.cwd, ...mounts, isSentAway });
+  const needs = findHomeNeeds(request, { cwd: spec.cwd, ...mounts, isSentAway });
   const database = deps.databases && placeWithDatabases(deps.databases, deps.members, needs, options);
   for (const note of [...needs.notes, ...(database?.note === undefined ? [] : [database.note])]) say('note', note);
   using _reserved = database && deps.databases?.reserve(database.options.databases, database.options.where);
@@ -152,7 +149,6 @@ async function startAsAtHome(
   if (request.needsConfirmation) say('entered', '');
   const answer = await deps.home.start({
     ...start,
-    spec: { ...spec, stdio },
     used: [...start.used, ...needs.used, ...(database?.used ?? [])],
     options: database ? { ...unmasked, ...database.options } : options,
   });

@@ -14,6 +14,7 @@ export const CAPTURE = nativeProgram('capture');
 export const FREEZE = nativeProgram('freeze');
 export const GUARD = nativeProgram('guard');
 export const HOMEFS_PROGRAM = nativeProgram('homefs');
+export const LOG_GATE = nativeProgram('log-gate');
 export const MFS_PROGRAM = nativeProgram('mfs');
 export const CRIU_PROBE = nativeProgram('criu-probe');
 export const CALIBRATE = nativeProgram('calibrate');

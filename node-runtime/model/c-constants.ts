@@ -25,8 +25,6 @@ export const C_CONSTANTS = {
   INNER_VARIABLE: 'PLUMPOS_INNER',
   /** The variable that makes a deputy wait for its parent's confirmation before the job starts. */
   CONFIRM_VARIABLE: 'PLUMPOS_CONFIRM_START',
-  /** The variable with which a deputy lets its job open the logs that its stdout and stderr append to. */
-  OWN_LOGS_VARIABLE: 'PLUMPOS_OWN_LOGS',
   /** Why a home that shuts down refuses or ends a job. A batch stops at this reason. */
   HOME_LEFT: 'its home left the cluster',
   /** The options of `run` and `batch` that keep a job from some members. */

@@ -31,6 +31,8 @@ enum stream_type {
 	 * the errno that ended it. The shim of an earlier release has 0 in the last place, and accepts no errno in END.
 	 */
 	STREAM_POSITION = 'P',
+	/* The deputy asks how much the job has printed. The answer has a u64le each for stdout and stderr. */
+	STREAM_PRINTED = 'L',
 	/* Deputy to shim. */
 	STREAM_WINDOW = 'W', /* u16le rows, columns, x pixels, y pixels */
 	STREAM_BYE = 'B',    /* everything has arrived, so the shim may exit */

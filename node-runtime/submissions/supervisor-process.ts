@@ -6,7 +6,7 @@ import type { Clock } from '../base/clock.ts';
 import { PlumpError } from '../base/errors.ts';
 import { pollUntil } from '../base/poll-until.ts';
 import type { FileLock } from '../linux/file-lock.ts';
-import { PLUMPOS } from '../linux/native-program.ts';
+import { LOG_GATE, PLUMPOS } from '../linux/native-program.ts';
 import { readText } from '../linux/read-text.ts';
 import { INTERNAL_COMMANDS } from '../model/submission.ts';
 
@@ -21,7 +21,8 @@ const MAX_ERROR_LENGTH = 1000;
  */
 export async function runSupervisor(uid: number, gid: number, lock: FileLock): Promise<void> {
   const asUser = ['setpriv', `--reuid=${uid}`, `--regid=${gid}`, '--init-groups', '--inh-caps=-all'];
-  const child = spawn('/bin/sh', ['-c', LEAVE_AGENT, CGROUP, ...asUser, PLUMPOS, INTERNAL_COMMANDS.supervisor], {
+  const command = [LOG_GATE, `${uid}`, `${gid}`, ...asUser, PLUMPOS, INTERNAL_COMMANDS.supervisor];
+  const child = spawn('/bin/sh', ['-c', LEAVE_AGENT, CGROUP, ...command], {
     detached: true,
     stdio: [lock.fd, 'ignore', 'pipe'],
     cwd: '/',

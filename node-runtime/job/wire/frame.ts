@@ -17,6 +17,8 @@ const TYPES = {
   hello: 0x48,
   /** Asks the shim where its channels stand, and is its answer. */
   position: 0x50,
+  /** Asks the shim how much the job has printed to stdout and stderr, and is its answer. */
+  printed: 0x4c,
   /** To the shim: the job was resumed, so the tunnel begins anew. */
   rewind: 0x5a,
   /** To the shim. The payload is the window size as four u16le: rows, columns, and the two sizes in pixels. */

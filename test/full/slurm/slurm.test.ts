@@ -94,9 +94,21 @@ test.serial('a job gets the files that have their names when it starts', async (
 });
 
 test.serial('a job finds in its log what it has just printed, at home and on a node', async (t) => {
-  const job = 'for i in $(seq 100); do seq 2000; echo step$i >&2; tail -n 1 own.log | grep -qx step$i || exit; done';
+  const job =
+    'for i in $(seq 100); do seq 2000; printf step$i >/dev/stderr; tail -n 1 own.log | grep -qx step$i || exit; echo; done';
   for (const host of ['head', 'n1'])
     t.is(await sh(`sbatch -W -w ${host} -o own.log --wrap '${job}' >&2; wc -l <own.log`), '200100', host);
+});
+
+test.serial('a job that keeps opening its log can migrate, and finds its output there afterwards', async (t) => {
+  const search = 'for i in $(seq 50); do seq 2000; echo step$i; grep -qx step$i busy.log || exit; done';
+  const job = `echo $$ >pid; while [ -e hold ]; do echo; cat busy.log >/dev/null || exit; done; ${search}`;
+  const id = await sh(`touch hold; rm -f pid; sbatch --parsable -x n2 -o busy.log --wrap '${job}'`);
+  const pid = await sh('until [ -s pid ]; do sleep 0.1; done; cat pid');
+  const route = (await sh(`squeue -h -j ${id} -o %N`)) === 'head' ? ['n1', 'head'] : ['head', 'n1'];
+  for (const target of route) await sh(`plumpos migrate ${pid} ${target}`);
+  await sh.until(`rm -f hold; squeue -h -j ${id}`, '');
+  t.is(await sh(resultOf(id)), 'COMPLETED|0:0');
 });
 
 test.serial('no line is lost from a log that jobs share, reopen as /dev/stderr or have in /run', async (t) => {

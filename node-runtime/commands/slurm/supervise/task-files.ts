@@ -18,7 +18,7 @@ import { PATHS } from '../../../model/paths.ts';
 import type { JobLaunch, Task } from '../tasks.ts';
 
 const { O_APPEND, O_CREAT, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
-/** In append mode several jobs can share a file, and the supervisor can add its notes. */
+/** In append mode the deputy writes the file at home, so the output appears at once, and jobs can share a file. */
 const OUTPUT_FLAGS = O_WRONLY | O_CREAT | O_APPEND | O_NONBLOCK;
 /** The value of %a outside an array, as in Slurm. */
 const NO_INDEX = 4_294_967_294;

@@ -1,7 +1,6 @@
 // One try at a Slurm job, from the start of its deputy to its result.
 import os from 'node:os';
 import { messageOf } from '../../../base/errors.ts';
-import { C_CONSTANTS } from '../../../model/c-constants.ts';
 import type { JobView } from '../../../model/job.ts';
 import { Deputy } from '../../batch/deputy.ts';
 import { type FinalView, finalView, wasRefused } from '../../batch/final-view.ts';
@@ -103,8 +102,7 @@ export class TaskRun {
       if (!appends) files.truncateOutput();
       return true;
     };
-    const forDeputy = { PLUMPOS_PARENT: `${process.pid}`, [C_CONSTANTS.OWN_LOGS_VARIABLE]: '1' };
-    const env = { ...this.#launch.env, ...taskVariables(task), PWD: directory, ...forDeputy };
+    const env = { ...this.#launch.env, ...taskVariables(task), PWD: directory, PLUMPOS_PARENT: `${process.pid}` };
     const options = { place, cwd: directory, signalsGroup: true, confirm, onEntered: this.#entered.resolve };
     const deputy = (this.#deputy = new Deputy([...runOptions, '--', files.script, ...args], env, files.stdio, options));
     const entryTimer = setTimeout(this.#entered.resolve, MAX_ENTRY_MS);

@@ -18,6 +18,7 @@
 #include "native/unix.h"
 #include "batch-report.h"
 #include "inner.h"
+#include "log-sync.h"
 #include "resume.h"
 #include "services.h"
 #include "start-signals.h"
@@ -123,9 +124,10 @@ static int read_result(int fd, struct job *job)
 			start_signals_hold();
 		else if (strcmp(line, "entered") == 0)
 			batch_report("entered", 1);
-		else if (strcmp(line, "confirm") == 0 && batch_await_confirmation())
+		else if (strcmp(line, "confirm") == 0 && batch_await_confirmation()) {
+			log_sync_open();
 			send_all(fd, "\n", 1);
-		else if (strcmp(line, "warning") == 0)
+		} else if (strcmp(line, "warning") == 0)
 			warnings_raise(text);
 		else if (strcmp(line, "rewind") == 0)
 			job->can_rewind = 1;

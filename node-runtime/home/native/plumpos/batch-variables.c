@@ -45,8 +45,3 @@ int batch_take_confirmation(void)
 {
 	return take_number(CONFIRM_VARIABLE, 0) > 0;
 }
-
-int batch_take_own_logs(void)
-{
-	return take_number(OWN_LOGS_VARIABLE, 0) > 0;
-}

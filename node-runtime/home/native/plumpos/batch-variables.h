@@ -14,7 +14,4 @@ int batch_take_inner(void);
 /* Returns whether the job may start only after the parent has confirmed that. */
 int batch_take_confirmation(void);
 
-/* Returns whether the job should append to its logs by itself. */
-int batch_take_own_logs(void);
-
 #endif

@@ -18,6 +18,7 @@
 #include "inputs.h"
 #include "jobserver.h"
 #include "link.h"
+#include "log-sync.h"
 #include "outputs.h"
 #include "repeats.h"
 #include "replay.h"
@@ -32,7 +33,7 @@
 enum { FAILED = 1 << 8 }; /* exit status 1, encoded as in wait(2) */
 enum { GIVEN_UP = 125 };
 /* The entries of the tunnel follow those of the channels. */
-enum { POLL_SIGNALS, POLL_LINK, POLL_CHANNELS, POLL_COUNT = POLL_CHANNELS + CHANNELS + MAX_CONNECTIONS };
+enum { POLL_SIGNALS, POLL_LINK, POLL_GATE, POLL_CHANNELS, POLL_COUNT = POLL_CHANNELS + CHANNELS + MAX_CONNECTIONS };
 enum { PIPELINE_POLL_MS = 200, BACKGROUND_POLL_MS = 500 };
 
 static struct link relay = { .stream = { .fd = -1 } };
@@ -87,6 +88,9 @@ static int receive(const struct stream_frame *frame)
 			return -1;
 		greeted = window_due = 1;
 		rewind_connected();
+		log_sync_resume();
+	} else if (frame->type == STREAM_PRINTED) {
+		log_sync_receive(frame);
 	} else if (frame->type == STREAM_STOPPED) {
 		/* The host must not choose a signal that would end the deputy instead of stopping it. */
 		if (frame->arg == SIGSTOP || frame->arg == SIGTSTP || frame->arg == SIGTTIN || frame->arg == SIGTTOU)
@@ -125,6 +129,7 @@ static int delivered(void)
 
 static void queue_due(void)
 {
+	log_sync_pump(&relay.stream);
 	channels_pump(&relay.stream);
 	if (window_due)
 		send_window();
@@ -187,6 +192,7 @@ static void wait_for_work(struct pollfd fds[POLL_COUNT], int signals)
 		fds[count++] = poll_entry(i, readable);
 	count += tunnel_poll(fds + count);
 	fds[POLL_SIGNALS] = (struct pollfd){ .fd = signals, .events = POLLIN };
+	fds[POLL_GATE] = log_sync_poll();
 	int has_ports_to_send = greeted && sources[CHANNEL_TUNNEL_IN].sent < sources[CHANNEL_TUNNEL_IN].ring.end;
 	short writes = stream_has_pending(&relay.stream) || has_ports_to_send ? POLLOUT : 0;
 	fds[POLL_LINK] = (struct pollfd){ .fd = relay.stream.fd, .events = POLLIN | writes };
@@ -215,6 +221,7 @@ static void serve_local(const struct pollfd fds[POLL_COUNT])
 			inputs_read(i);
 	}
 	tunnel_move(fds + POLL_CHANNELS + channel_count);
+	log_sync_serve(fds[POLL_GATE].revents);
 }
 
 /* Like serve_local, for a job that may be resumed. Returns an exit status if the job's input cannot be continued. */

@@ -31,7 +31,6 @@
 #include "inner.h"
 #include "jobserver.h"
 #include "options.h"
-#include "own-logs.h"
 #include "resume.h"
 #include "rsh.h"
 #include "run-here.h"
@@ -155,10 +154,8 @@ static int run_deputy(char *options, char **program)
 		text_record(&request, "interactive=1");
 	if (shell)
 		text_record(&request, "shell=1");
-	clues_read(program);
-	if (batch_take_own_logs())
-		own_logs_offer(&local);
 	local_describe(&local, &request);
+	clues_read(program);
 	jobserver_find();
 	if (extras_describe(&local, is_sent_away, &request) < 0) {
 		fprintf(stderr, "plumpos run: more than %d descriptors are inherited, so %s runs here\n", MAX_EXTRAS, program[0]);

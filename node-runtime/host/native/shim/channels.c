@@ -211,17 +211,21 @@ static void drain_output(struct source *source)
 	}
 }
 
+uint64_t channel_printed(int channel)
+{
+	int unread = channel == CHANNEL_SCREEN ? TERMINAL_BYTES : 0;
+	if (channel != CHANNEL_SCREEN && sources[channel].fd >= 0)
+		ioctl(sources[channel].fd, FIONREAD, &unread);
+	return sources[channel].ring.end + (uint64_t)unread;
+}
+
 /* A terminal does not tell reliably how much it holds, so the program's output there ends once it is found empty. */
 static void mark_program_output(void)
 {
 	static int is_marked;
 	struct source *screen = &sources[CHANNEL_SCREEN];
-	for (int i = 0; !is_marked && i < channel_count; i++) {
-		int unread = i == CHANNEL_SCREEN ? TERMINAL_BYTES : 0;
-		if (i != CHANNEL_SCREEN && sources[i].fd >= 0)
-			ioctl(sources[i].fd, FIONREAD, &unread);
-		program_end[i] = sources[i].ring.end + (uint64_t)unread;
-	}
+	for (int i = 0; !is_marked && i < channel_count; i++)
+		program_end[i] = channel_printed(i);
 	is_marked = 1;
 	while (screen->ring.end < program_end[CHANNEL_SCREEN] && ring_space(&screen->ring) > 0)
 		if (screen->fd < 0 || ring_read(&screen->ring, screen->fd) <= 0)

@@ -28,6 +28,9 @@ void channels_move(const struct pollfd *fds, const struct program *program);
 /* Closes a channel whose reader at home is gone. */
 void channel_close(struct source *source);
 
+/* Returns how many bytes the job has written to an output so far. For the terminal, that is an upper bound. */
+uint64_t channel_printed(int channel);
+
 /* Whether all output has been read and sent, after the program's exit. */
 int channels_drained(void);
 

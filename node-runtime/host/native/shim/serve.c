@@ -34,7 +34,7 @@ enum { POLL_COUNT = POLL_CHANNELS + CHANNELS + MAX_LISTENERS + MAX_CONNECTIONS }
 
 static struct stream client = { .fd = -1 }, newcomer = { .fd = -1 };
 static struct program program;
-static int sent_stop, mode_asked, sent_mode, outlived_sent, exit_sent, bye, write_error;
+static int sent_stop, mode_asked, sent_mode, outlived_sent, exit_sent, bye, write_error, printed_asked;
 /* The first write that failed after homefs had acknowledged it. */
 static struct homefs_job unsaved;
 /* The program may have seen any error, so its end is never reported. The agent removes the job, and home loses it. */
@@ -91,6 +91,10 @@ static int receive(const struct stream_frame *frame)
 		resize(frame->payload);
 		return 0;
 	}
+	if (frame->type == STREAM_PRINTED) {
+		printed_asked = 1;
+		return 0;
+	}
 	if (frame->arg >= channel_count)
 		return -1;
 	if (frame->arg == CHANNEL_TUNNEL_IN)
@@ -110,7 +114,7 @@ static int handle_hello(const struct stream_frame *frame)
 		return -1;
 	stream_open(&client, newcomer.fd);
 	newcomer.fd = -1;
-	sent_stop = outlived_sent = exit_sent = 0;
+	sent_stop = outlived_sent = exit_sent = printed_asked = 0;
 	mode_asked = frame->arg;
 	sent_mode = -1;
 	position_connected(frame->offset);
@@ -158,8 +162,18 @@ static int send_exit(uint8_t type)
 	return stream_send(&client, type, (uint8_t)write_error, (uint32_t)program.wait_status, offsets, 8 * (uint32_t)count);
 }
 
+static int send_printed(void)
+{
+	unsigned char ends[16];
+	put_u64le(ends, channel_printed(CHANNEL_OUT));
+	put_u64le(ends + 8, channel_printed(CHANNEL_ERR));
+	return stream_send(&client, STREAM_PRINTED, 0, 0, ends, sizeof ends);
+}
+
 static void queue_due(void)
 {
+	if (printed_asked && send_printed())
+		printed_asked = 0;
 	/* Send the mode before the program's next output, which relies on it. */
 	int mode = mode_asked ? channels_mode(mode_asked) : sent_mode;
 	if (mode != sent_mode && stream_send(&client, STREAM_MODE, (uint8_t)mode, 0, NULL, 0))
