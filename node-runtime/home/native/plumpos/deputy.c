@@ -4,8 +4,6 @@
 
 #include <poll.h>
 #include <signal.h>
-#include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "native/channel-table.h"
@@ -14,6 +12,7 @@
 #include "native/tunnel.h"
 #include "captured.h"
 #include "extras.h"
+#include "final-status.h"
 #include "forward-files.h"
 #include "inputs.h"
 #include "jobserver.h"
@@ -30,8 +29,6 @@
 #include "warnings.h"
 #include "witness.h"
 
-enum { FAILED = 1 << 8 }; /* exit status 1, encoded as in wait(2) */
-enum { GIVEN_UP = 125 };
 /* The entries of the tunnel follow those of the channels. */
 enum { POLL_SIGNALS, POLL_LINK, POLL_GATE, POLL_CHANNELS, POLL_COUNT = POLL_CHANNELS + CHANNELS + MAX_CONNECTIONS };
 enum { PIPELINE_POLL_MS = 200, BACKGROUND_POLL_MS = 500 };
@@ -257,20 +254,6 @@ static void open_local(const struct job *job)
 	services_open();
 }
 
-static int final_wait_status(void)
-{
-	if (tunnel_has_lost_descriptors())
-		fprintf(stderr, "plumpos: descriptors were sent over a socket of the job, and could not be delivered\n");
-	static int reported_error;
-	int read_error = inputs_error();
-	if (read_error != 0 && read_error != reported_error)
-		fprintf(stderr, "plumpos run: could not read all input of the job: %s\n", strerror(read_error));
-	reported_error = read_error;
-	if (outputs_have_lost_program() || tunnel_has_lost_descriptors())
-		return GIVEN_UP << 8;
-	return wait_status == 0 && (outputs_are_incomplete() || read_error != 0) ? FAILED : wait_status;
-}
-
 /* Gives the caller back its terminal and its place in the input files. */
 static void release_local(void)
 {
@@ -288,7 +271,7 @@ static int hand_over(const struct job *job)
 	release_local();
 	local->owner = 0;
 	sources[CHANNEL_KEYS].fd = -1; /* the keyboard is the shell's again */
-	int result = successor_fork(job, final_wait_status());
+	int result = successor_fork(job, final_wait_status(wait_status));
 	is_successor = result > 0;
 	if (is_successor)
 		outputs_keep_stderr(0);
@@ -332,7 +315,7 @@ int deputy(const struct job *job, struct local *caller, int *status)
 	warnings_flush();
 	if (final_status == STOPPED_STATUS)
 		ask_delivered(job);
-	*status = final_status > 0 ? final_status : final_wait_status();
+	*status = final_status > 0 ? final_status : final_wait_status(wait_status);
 	if (is_successor) { /* nobody waits for it, and it must not signal its group as the deputy's exit may */
 		if (final_status == 0)
 			ask_ended(job, *status, 1);
