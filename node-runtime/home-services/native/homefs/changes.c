@@ -13,6 +13,7 @@
 #include "native/clock.h"
 #include "programs.h"
 #include "proofs.h"
+#include "recalls.h"
 #include "watches.h"
 
 /* A lease begins when its reply arrives, so a barrier checks the leases of a longer time than they last. */
@@ -200,7 +201,8 @@ void changes_barrier(void)
 /* A kernel with much memory would never forget a file. Jobs have mounts only on directories and system files. */
 void changes_trim(void)
 {
-	for (struct node *node; (node = nodes_close_one()) != NULL;) {
+	for (struct node *node; (node = nodes_next_to_close()) != NULL;) {
+		recalls_close(node);
 		struct name *name = node_name(node);
 		if (node_count > MAX_NODES / 4 && !node->is_precious && !node->is_system && name != NULL)
 			invalidate_name(name->parent, name->text);

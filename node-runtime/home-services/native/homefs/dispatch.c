@@ -16,6 +16,7 @@
 #include "locks.h"
 #include "paths.h"
 #include "process.h"
+#include "recalls.h"
 #include "rest.h"
 #include "watches.h"
 
@@ -207,6 +208,8 @@ void dispatch(const struct frame *frame, const void *payload)
 {
 	static uint64_t out[MAX_REPLY / sizeof(uint64_t)];
 	const struct fuse_in_header *head = payload;
+	if (frame->type == FRAME_UNUSED)
+		return recalls_finish(node_at(frame->volume, frame->node));
 	if (frame->type != FRAME_REQUEST || frame->length < sizeof *head)
 		die("the host has sent an invalid frame of type %u", frame->type);
 	struct request request = {

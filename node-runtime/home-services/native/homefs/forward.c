@@ -11,6 +11,7 @@
 
 #include "kernel.h"
 #include "lanes.h"
+#include "local-opens.h"
 #include "native/homefs-calls.h"
 #include "native/io.h"
 #include "native/watched-open.h"
@@ -90,6 +91,7 @@ static int open_here(unsigned volume, const struct fuse_in_header *head, uint8_t
 	uint32_t caching = FOPEN_KEEP_CACHE | (head->opcode == FUSE_OPENDIR ? FOPEN_CACHE_DIR : FOPEN_NOFLUSH);
 	struct fuse_open_out out = { .open_flags = caching };
 	out.fh = LOCAL_HANDLE | job << LOCAL_COUNT_BITS | (++count & ((1U << LOCAL_COUNT_BITS) - 1));
+	local_opens_add(node_slot(volume, head->nodeid));
 	kernel_reply(volume, head->unique, 0, &out, sizeof out);
 	return 1;
 }
@@ -205,6 +207,9 @@ void forward_request(unsigned volume, struct fuse_in_header *head)
 		return negotiate(volume, head);
 	if ((head->opcode == FUSE_OPEN || head->opcode == FUSE_OPENDIR) && open_here(volume, head, known))
 		return;
+	if ((head->opcode == FUSE_RELEASE || head->opcode == FUSE_RELEASEDIR) &&
+	    (((const struct fuse_release_in *)(head + 1))->fh & LOCAL_HANDLE))
+		local_opens_remove(volume, slot);
 	int flags = own_calls_adapt(head), error = flags < 0 ? -flags : own_answer(head, known);
 	if (error == FORWARDED)
 		send_request(volume, head, known, flags);
@@ -234,12 +239,15 @@ void forward_receive(const struct frame *frame, const void *payload)
 	    frame->cost > backlog)
 		die("home has sent a frame for something that does not exist");
 	backlog -= frame->cost;
-	if (frame->node != 0 && (frame->type == FRAME_REPLY || frame->type == FRAME_INVALIDATE))
+	if (frame->node != 0 &&
+	    (frame->type == FRAME_REPLY || frame->type == FRAME_INVALIDATE || frame->type == FRAME_RECALL))
 		rights[frame->node] = frame->rights;
 	if (frame->type == FRAME_REPLY && (frame->flags & FLAG_NEW_ATTRIBUTES))
 		kernel_drop_attributes(frame->volume, frame->node);
 	if (frame->type == FRAME_UNSAVED)
 		handles[frame->handle].has_failed = 1;
+	else if (frame->type == FRAME_RECALL)
+		local_opens_recall(frame);
 	else if (frame->type == FRAME_REPLY && (frame->flags & FLAG_ANSWERED))
 		handles[frame->handle].unconfirmed_writes--;
 	else if (is_valid_message(frame, payload))

@@ -50,6 +50,7 @@ static struct handle *add_handle(const struct request *request, int fd, uint32_t
 	int access = flags & O_RDWR ? O_RDWR : flags & O_WRONLY ? O_WRONLY : O_RDONLY;
 	handles[id] = (struct handle){ node, fd, access, (flags & O_APPEND) != 0, 0, request->head->gid, 0 };
 	node->opened[access]++;
+	node->is_precious |= node->is_system;
 	node_hold(node);
 	if (access != O_RDONLY)
 		programs_forget(node);

@@ -27,6 +27,8 @@ static void update_rights(struct node *node, const struct fuse_attr *attributes)
 	if (node->is_system && is_current && (is_root || name->parent->watch >= 0))
 		rights |= RIGHT_SYSTEM;
 	node->rights = watches_cover(node) && !(node->is_covered && !S_ISDIR(attributes->mode)) ? rights : 0;
+	if ((node->rights & RIGHT_SYSTEM) && (S_ISREG(attributes->mode) || S_ISDIR(attributes->mode)))
+		node->host_may_open = 1;
 }
 
 /* The kernel ignores attributes that race with an invalidation or a write, so only the first ones are certain. */

@@ -19,7 +19,7 @@ enum { BUCKETS = 1 << 14, MAX_DEPTH = 2048 };
 
 int host_caches;
 struct node *nodes[MAX_NODES];
-unsigned node_count;
+unsigned node_count, max_descriptors;
 
 static struct list by_identity[BUCKETS];
 /* The open nodes that can be found again, indexed by `is_precious`. */
@@ -33,9 +33,9 @@ void nodes_start(int caches)
 {
 	struct rlimit limit;
 	getrlimit(RLIMIT_NOFILE, &limit);
-	unsigned descriptors = limit.rlim_cur < 65536 ? (unsigned)limit.rlim_cur : 65536;
-	closable[0].max = descriptors / 64;
-	closable[1].max = descriptors / 8;
+	max_descriptors = limit.rlim_cur < 65536 ? (unsigned)limit.rlim_cur : 65536;
+	closable[0].max = max_descriptors / 64;
+	closable[1].max = max_descriptors / 8;
 	host_caches = caches;
 }
 
@@ -94,39 +94,47 @@ static void keep_open(struct node *node)
 	list_remove(&node->by_use);
 }
 
+int node_is_closable(const struct node *node)
+{
+	return node->fd >= 0 && node->handle_count == 0 && !node->is_recalled && node_name(node) != NULL;
+}
+
 void node_touch(struct node *node)
 {
 	keep_open(node);
-	if (node->fd < 0 || node->handle_count > 0 || node_name(node) == NULL)
+	if (!node_is_closable(node))
 		return;
 	node->closable_kind = node->is_precious;
 	list_add(&closable[node->closable_kind].list, &node->by_use);
 	closable[node->closable_kind].count++;
 }
 
-static struct node *close_oldest(int kind)
+static struct node *oldest(int kind)
+{
+	return LIST_ITEM(closable[kind].list.previous, struct node, by_use);
+}
+
+void node_close(struct node *node)
 {
 	struct file_state state;
-	struct node *node = LIST_ITEM(closable[kind].list.previous, struct node, by_use);
 	keep_open(node);
 	if (file_state_at(node->fd, "", &state) == 0)
 		node->identity.birth = state.identity.birth;
 	close(node->fd);
 	node->fd = -1;
-	return node;
 }
 
-struct node *nodes_close_one(void)
+struct node *nodes_next_to_close(void)
 {
 	int kind = closable[0].count <= closable[0].max;
-	return closable[kind].count <= closable[kind].max ? NULL : close_oldest(kind);
+	return closable[kind].count <= closable[kind].max ? NULL : oldest(kind);
 }
 
 void nodes_close_all(void)
 {
 	for (int kind = 0; kind < 2; kind++)
 		while (closable[kind].count > 0)
-			close_oldest(kind);
+			node_close(oldest(kind));
 }
 
 static struct node *find(struct list *bucket, unsigned volume, const struct file_state *state)
@@ -170,7 +178,8 @@ void node_detach(struct node *node)
 void node_forget(struct node *node, uint64_t lookups)
 {
 	node->lookups -= lookups < node->lookups ? lookups : node->lookups;
-	if (node->lookups > 0 || node->handle_count > 0 || node->slot <= MAX_VOLUMES || names_keep_directory(node))
+	if (node->lookups > 0 || node->handle_count > 0 || node->is_recalled || node->slot <= MAX_VOLUMES ||
+	    names_keep_directory(node))
 		return;
 	names_drop_all(node);
 	keep_open(node);

@@ -34,6 +34,10 @@ struct node {
 	uint8_t is_covered;
 	/* It may be in use without a handle, as a working directory or a system file is, so it stays open longer. */
 	uint8_t is_precious;
+	/* The host has got RIGHT_SYSTEM for it since the last FRAME_RECALL. */
+	uint8_t host_may_open;
+	/* It stays open until the host sends FRAME_UNUSED. */
+	uint8_t is_recalled;
 	/* The value of `is_precious` when it was put into a list by `by_use`. */
 	uint8_t closable_kind;
 	/* The host keeps names in it until they are invalidated, although it has no watch. */
@@ -66,7 +70,7 @@ struct node {
 extern int host_caches;
 /* Indexed by node_slot. */
 extern struct node *nodes[MAX_NODES];
-extern unsigned node_count;
+extern unsigned node_count, max_descriptors;
 
 void nodes_start(int caches);
 void nodes_add_root(unsigned volume, int fd);
@@ -94,7 +98,7 @@ void node_release(struct node *node);
 /* Returns -1 with errno. */
 int node_state(struct node *node, struct file_state *state);
 
-/* Returns its O_PATH descriptor, which stays open until nodes_close_one is called, or -1 with errno. */
+/* Returns its O_PATH descriptor, which stays open until changes_trim is called, or -1 with errno. */
 int node_fd(struct node *node);
 
 int node_matches(const struct node *node, const struct file_state *state);
@@ -102,8 +106,13 @@ int node_matches(const struct node *node, const struct file_state *state);
 /* Call it when the node has gained or lost a name or a handle. */
 void node_touch(struct node *node);
 
-/* Closes the descriptor that was used least recently if too many are open, and returns its node, or else NULL. */
-struct node *nodes_close_one(void);
+/* Whether it has a descriptor that nothing uses, and can be found again by its name. */
+int node_is_closable(const struct node *node);
+
+void node_close(struct node *node);
+
+/* Returns the closable node that was used least recently if too many are open, or else NULL. */
+struct node *nodes_next_to_close(void);
 
 /* Closes the descriptors of all nodes that can be found again. */
 void nodes_close_all(void);

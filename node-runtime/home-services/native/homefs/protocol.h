@@ -36,6 +36,10 @@ enum frame_type {
 	FRAME_RESIZE,
 	/* A name in `node` was renamed. The payload is a directory's new path, or a file's old path and its new one. */
 	FRAME_FOLLOW,
+	/* The client loses RIGHT_SYSTEM for `node`. It owes a FRAME_UNUSED, unless this has FLAG_ANSWERED. */
+	FRAME_RECALL,
+	/* The client has no handle of its own left for the recalled `node`. */
+	FRAME_UNUSED,
 };
 
 enum frame_flag {

@@ -30,6 +30,7 @@ int rest_begin(void)
 	for (struct node *node = nodes_after(0); node != NULL; node = nodes_after(node->slot))
 		if (node->handle_count > 0)
 			return EBUSY;
+	is_resting = 1;
 	changes_read(NULL);
 	for (struct node *node = nodes_after(0); node != NULL; node = nodes_after(node->slot)) {
 		if (!is_public(node))
@@ -40,7 +41,6 @@ int rest_begin(void)
 	/* An open descriptor would keep a deleted file on the disk. */
 	nodes_close_all();
 	watches_stop();
-	is_resting = 1;
 	return 0;
 }
 
@@ -48,7 +48,6 @@ void rest_end(void)
 {
 	if (!is_resting)
 		return;
-	is_resting = 0;
 	watches_start();
 	for (struct node *node = nodes_after(0); node != NULL; node = nodes_after(node->slot)) {
 		watches_begin_request();
@@ -57,4 +56,5 @@ void rest_end(void)
 			changes_lose_watch(node);
 		changes_trim();
 	}
+	is_resting = 0;
 }
