@@ -2,6 +2,7 @@
 #ifndef PLUMPOS_HOMEFS_CALLS_H
 #define PLUMPOS_HOMEFS_CALLS_H
 
+#include <errno.h>
 #include <stdint.h>
 #include <sys/ioctl.h>
 
@@ -11,6 +12,9 @@ enum homefs_action {
 	/* This copy of the job goes on, so its locks are no longer shared with another server. */
 	HOMEFS_OWN_LOCKS = 2,
 };
+
+/* The error of a job whose mapped page has also changed at home, when its host no longer had the page's old bytes. */
+enum { HOMEFS_PAGE_CONFLICT = ENOTUNIQ };
 
 struct homefs_job {
 	/* The job's id, or 0 for the caller's own job. The other fields are the answer. */

@@ -36,6 +36,13 @@ export const SERVER_CORPUS = [
   [create('f'), request(13, ROOT, FIRST, 'g'), request(10, ROOT, 'f'), request(2, FIRST, 2n), request(1, ROOT, 'g')],
   [create('f'), request(21, FIRST, 2, 0, 'user.a', 'b'), request(22, FIRST, 9, 0, 'user.a'), request(17, ROOT)],
   [create('f'), create('g'), request(47, FIRST, 0n, 0n, SECOND, 1n, 0n, 9n, 0n), request(14, FIRST, 0, 0)],
+  // The three kinds of page-changes.h: no change, a mask with its bytes, and a hash with all bytes.
+  [
+    create('f'),
+    request(128, FIRST, 0n, 4095n, 9, 1, 0n, 0n, '\0\x01\x55abcd'),
+    request(129, FIRST, 0n, 0n, 0n, 0n, 0n),
+  ],
+  [create('f'), request(128, FIRST, 0n, 0n, 3, 1, 0n, 0n, '\x02hashhashabc'), frame(9)],
   [create('d-shm'), lock(32, 1n, 0), lock(33, 2n, 0), lock(31, 3n, 0), lock(32, 4n, 1), request(25, FIRST, 0n, 0n, 1n)],
   [
     request(9, ROOT, 0o755, 0, 'd'),
@@ -78,6 +85,6 @@ export const SHARE_CORPUS = [
 
 export const CLIENT_CORPUS = [
   Buffer.concat([frame(3, 40, 2, 0n, 65n, 0n, 0n), frame(0x2_0002, 16, 0, 7n)]),
-  Buffer.concat([frame(4), frame(0x1_0002)]),
+  Buffer.concat([frame(4), frame(8), frame(10, 100n), frame(0x1_0002)]),
   Buffer.concat([frame(5, 34, 3, 0n, 1n, 1, 0, 'f'), frame(7, '/d'), frame(7, '/f', '/g'), frame(0x4_0002, 16, 0, 7n)]),
 ];

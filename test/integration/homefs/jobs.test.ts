@@ -56,6 +56,32 @@ END`;
   t.is(await output(script), '11\n21\n31\n');
 });
 
+test.serial('a job whose host lacks the memory to merge a page exits with 1 and names the file', async (t) => {
+  await output('plumpos run -- true');
+  const inClient = `nsenter -m -t ${Number(await clientPids())}`;
+  const shrink = `echo 'MemAvailable: 4096 kB' >meminfo; ${inClient} mount --bind $PWD/meminfo /proc/meminfo`;
+  // Another job maps the file later, so the kernel writes the page through that job's handle.
+  const program = `import mmap, os, sys, time
+def meet(own, other):
+    open(own, 'w').close()
+    while not os.path.exists(other): time.sleep(0.02)
+memory = mmap.mmap(os.open('rows', os.O_RDWR), 0)
+if sys.argv[1] == 'writer':
+    meet('first', 'shrunk'); time.sleep(1.1); memory[::4096]; meet('read', 'changed'); memory[4093:4099] = b'writer'
+elif sys.argv[1] == 'idle':
+    meet('second', 'ended')
+else:
+    meet('third', 'read'); memory[:4] = b'home'; meet('changed', 'ended')`;
+  const jobs = output(`yes .. | tr '\\n' - | head -c 8M >rows; program="${program}"
+    plumpos run -- python3 -c "$program" writer & writer=$!; until [ -e first ]; do sleep 0.05; done
+    plumpos run -- python3 -c "$program" idle 2>/dev/null & python3 -c "$program" home &
+    wait $writer; echo $?; : >ended; wait; tr -d .- <rows`);
+  await output(`until [ -e second ]; do sleep 0.05; done; ${shrink}; : >shrunk`, 0);
+  const result = await jobs;
+  await output(`${inClient} umount -l /proc/meminfo`, 0);
+  t.regex(result, /^plumpos run: could not write all output of the job: \S*\/rows: another writer .*\n1\nhometer$/);
+});
+
 test.serial('of two jobs on a full disk, the one that lost a write exits with 1 and names the file', async (t) => {
   await output('mkdir small; mount -t tmpfs -o size=64k,mode=777 small small', 0);
   const script = `plumpos run -- sh -c 'exec 3>small/kept; echo 1 >&3; until [ -e go ]; do sleep 0.05; done; echo 2 >&3' & other=$!

@@ -22,6 +22,7 @@ int attributes_get(struct request *request)
 	*out = (struct fuse_attr_out){ 0 };
 	if (leases_describe(request->node, &out->attr) < 0)
 		return -errno;
+	request->node->reported_size = out->attr.size;
 	out->attr_valid = leases_for_attributes(request->node);
 	return sizeof *out;
 }

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "baseline-budget.h"
 #include "control.h"
 #include "forward.h"
 #include "kernel.h"
@@ -115,7 +116,8 @@ void client_run(const struct sockaddr_in6 *server, uid_t uid, const char *direct
 	announce(0);
 	for (;;) {
 		fds[POLL_WIRE] = wire_flush();
-		long timeout_ms = earlier(lanes_retry(), settling_timeout());
+		long timeout_ms = baseline_budget_enforce();
+		timeout_ms = earlier(timeout_ms, earlier(lanes_retry(), settling_timeout()));
 		timeout_ms = earlier(timeout_ms, fds[POLL_WIRE].fd < 0 ? reconnect(server) : -1);
 		fds[POLL_NEWCOMER] = (struct pollfd){ newcomer.fd, has_greeted ? POLLIN : POLLOUT, 0 };
 		unsigned count = forward_has_room() ? device_count : 0;
@@ -127,7 +129,7 @@ void client_run(const struct sockaddr_in6 *server, uid_t uid, const char *direct
 			wire_receive(forward_receive);
 		if (fds[POLL_NEWCOMER].revents != 0)
 			advance_newcomer();
-		for (unsigned volume = 0; volume < count; volume++)
+		for (unsigned volume = 0; volume < count && !forward_is_paused(); volume++)
 			if (fds[POLL_DEVICES + volume].revents != 0 && read_request(volume, uid) < 0)
 				fds[POLL_DEVICES + volume].fd = -1;
 		if (fds[POLL_CONTROL].revents != 0)

@@ -9,6 +9,8 @@
 #include "changes.h"
 #include "handles.h"
 #include "jobs.h"
+#include "merge.h"
+#include "native/homefs-calls.h"
 #include "process.h"
 #include "programs.h"
 #include "proofs.h"
@@ -65,6 +67,10 @@ static void finish_read(struct work *work, int result)
 	if (result >= 0 && (uint32_t)result < reading->size &&
 	    reading->extent.offset + (uint64_t)result < (uint64_t)node->host_size)
 		node->host_size = UNKNOWN_SIZE;
+	if (host_caches && result > 0 && node->reported_size > reading->extent.offset &&
+	    node->reported_size < reading->extent.offset + (uint64_t)result)
+		wire_send((struct frame){ .type = FRAME_TAIL, .volume = node->volume }, &node->reported_size,
+		          sizeof node->reported_size, NULL, 0);
 	reply(&work->ticket, NULL, result, reading->data);
 	if (reading->number != 0)
 		proofs_end_read(node, reading->number, result < 0 ? NULL : &reading->extent);
@@ -127,6 +133,8 @@ int contents_sync(struct request *request)
 static void note_written(struct node *node, uint64_t end)
 {
 	proofs_note_write(node);
+	if (end > node->reported_size)
+		node->reported_size = end;
 	if (node->host_size != UNKNOWN_SIZE && end > (uint64_t)node->host_size)
 		node->host_size = (int64_t)end;
 	changes_read(node);
@@ -171,14 +179,20 @@ int contents_copy(struct request *request)
 	return NO_REPLY;
 }
 
+/* A program can change O_APPEND at any time. Returns -1 with errno. */
+static int set_appending(struct handle *handle, int appends)
+{
+	if (appends != handle->appends && fcntl(handle->fd, F_SETFL, appends ? O_APPEND : 0) < 0)
+		return -1;
+	handle->appends = appends;
+	return 0;
+}
+
 /* Returns the number of bytes written. If that is too few, errno says why. */
 static size_t write_data(struct handle *handle, const struct fuse_write_in *in, const char *data)
 {
-	/* A program can change O_APPEND at any time. The pages of a mapping always go to their own offsets. */
-	int appends = (in->flags & O_APPEND) && !(in->write_flags & FUSE_WRITE_CACHE);
-	if (appends != handle->appends && fcntl(handle->fd, F_SETFL, appends ? O_APPEND : 0) < 0)
+	if (set_appending(handle, (in->flags & O_APPEND) != 0) < 0)
 		return 0;
-	handle->appends = appends;
 	size_t done = 0;
 	for (ssize_t count = 1; done < in->size && count > 0; done += count > 0 ? (size_t)count : 0) {
 		errno = EIO;
@@ -207,7 +221,7 @@ int contents_write(struct request *request)
 		return -handle->error;
 	size_t done = write_data(handle, in, request->data);
 	int error = done < in->size ? errno : 0;
-	int is_late = (request->ticket.flags & FLAG_ANSWERED) || (in->write_flags & FUSE_WRITE_CACHE);
+	int is_late = request->ticket.flags & FLAG_ANSWERED;
 	note_written(request->node, in->offset + in->size);
 	if (error != 0)
 		request->node->host_size = UNKNOWN_SIZE;
@@ -219,6 +233,37 @@ int contents_write(struct request *request)
 	return sizeof(struct fuse_write_out);
 }
 
+int contents_merge(struct request *request)
+{
+	const struct fuse_write_in *in = request->body;
+	struct node *node = request->node;
+	struct handle *handle = handle_of(node, in->fh);
+	if (handle == NULL)
+		return -EBADF;
+	int error = set_appending(handle, 0) < 0 ? errno : handle->error;
+	if (error == 0)
+		error = merge_changes(handle->fd, in, (const uint8_t *)request->data, request->data_length);
+	note_written(node, in->offset + in->size);
+	*(struct fuse_write_out *)request->out = (struct fuse_write_out){ .size = in->size };
+	if (error == 0)
+		return sizeof(struct fuse_write_out);
+	node->host_size = UNKNOWN_SIZE;
+	if (error != HOMEFS_PAGE_CONFLICT)
+		report_unsaved(request, handle, error);
+	/* The jobs of a host share the page, and the kernel writes it through the handle of any of them. */
+	for (struct handle *each = NULL; (each = handles_next_mappable(node, each)) != NULL;)
+		jobs_note_unsaved(each->job, node, error);
+	return error == HOMEFS_PAGE_CONFLICT ? -EIO : -error;
+}
+
+int contents_fetch(struct request *request)
+{
+	const struct fuse_read_in *in = request->body;
+	const struct handle *handle = handles_next_mappable(request->node, NULL);
+	int error = handle == NULL ? EBADF : merge_read_page(handle->fd, in->offset, request->out);
+	return error == 0 ? PAGE_BYTES : -error;
+}
+
 int contents_allocate(struct request *request)
 {
 	const struct fuse_fallocate_in *in = request->body;
@@ -227,7 +272,7 @@ int contents_allocate(struct request *request)
 		return -EBADF;
 	int result = checked(fallocate(handle->fd, (int)in->mode, (off_t)in->offset, (off_t)in->length));
 	request->node->host_size = UNKNOWN_SIZE;
-	note_written(request->node, 0);
+	note_written(request->node, result < 0 || (in->mode & FALLOC_FL_KEEP_SIZE) ? 0 : in->offset + in->length);
 	return result;
 }
 

@@ -5,5 +5,6 @@
 #include "request.h"
 
 operation contents_read, contents_write, contents_copy, contents_sync, contents_allocate, contents_seek;
+operation contents_merge, contents_fetch;
 
 #endif

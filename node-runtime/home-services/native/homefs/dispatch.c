@@ -91,6 +91,8 @@ static const struct kind {
 	[FUSE_SETLKW] = { locks_set, sizeof(struct fuse_lk_in), NONE, OPEN_NODE },
 	[FUSE_IOCTL] = { jobs_call, sizeof(struct fuse_ioctl_in), NONE, OPEN_NODE },
 	[FUSE_INTERRUPT] = { locks_interrupt, sizeof(struct fuse_interrupt_in), NONE, NO_NODE },
+	[OPCODE_MERGE] = { contents_merge, sizeof(struct fuse_write_in), NONE, KNOWN_NODE },
+	[OPCODE_FETCH] = { contents_fetch, sizeof(struct fuse_read_in), NONE, KNOWN_NODE },
 };
 
 /* Takes the next string from the request's data. Returns NULL if it is missing, or is not the name that it must be. */
@@ -151,10 +153,12 @@ static int is_refused(const struct request *request, enum path_use use, struct n
 }
 
 /* A file that was open before the mount stays usable. reopen_node refuses the others. */
-static int is_allowed_under_mount(uint32_t opcode)
+static int is_allowed_under_mount(const struct request *request)
 {
+	uint32_t opcode = request->head->opcode;
 	return opcode == FUSE_LOOKUP || opcode == FUSE_GETATTR || opcode == FUSE_ACCESS || opcode == FUSE_OPENDIR ||
-	       opcode == FUSE_READDIR || opcode == FUSE_READ || opcode == FUSE_WRITE || opcode == FUSE_FSYNC;
+	       opcode == FUSE_READDIR || opcode == FUSE_READ || opcode == FUSE_WRITE || opcode == FUSE_FSYNC ||
+	       (opcode == FUSE_SETATTR && (request->flags & FLAG_RESIZING));
 }
 
 static int check_path(struct request *request)
@@ -164,7 +168,7 @@ static int check_path(struct request *request)
 	enum path_use use = path_use_of(request, &other);
 	if (is_refused(request, use, other))
 		return -ESTALE;
-	if ((request->node->is_covered && !is_allowed_under_mount(opcode)) || (other != NULL && other->is_covered))
+	if ((request->node->is_covered && !is_allowed_under_mount(request)) || (other != NULL && other->is_covered))
 		return opcode == FUSE_GETXATTR ? -ENODATA : -EACCES;
 	if ((request->fd = node_fd(request->node)) >= 0)
 		return 0;

@@ -27,6 +27,7 @@ static int answer_with_node(struct request *request, struct node *node, uint64_t
 		node_forget(node, 1);
 		return -error;
 	}
+	node->reported_size = out->attr.size;
 	out->attr_valid = leases_for_attributes(node);
 	request->subject = node;
 	return sizeof *out;

@@ -16,8 +16,10 @@
 #include "native/io.h"
 #include "native/watched-open.h"
 #include "own-calls.h"
+#include "page-tracking.h"
 #include "process.h"
 #include "settling.h"
+#include "writeback.h"
 
 /* The version of Linux 5.15. The bits for later kernels are missing in older headers. */
 enum { PROTOCOL_MINOR = 34, MAX_BACKGROUND = 65535, DIRECT_IO_ALLOW_MMAP = 1 << (36 - 32) };
@@ -32,10 +34,18 @@ static struct handle_state {
 } handles[MAX_HANDLES];
 static size_t backlog;
 static uint8_t kernel_flags;
+/* A writeback that waits for a fetch of its baselines. No request may overtake it. */
+static struct fuse_in_header *held_writeback;
+static unsigned held_volume;
+
+int forward_is_paused(void)
+{
+	return held_writeback != NULL;
+}
 
 int forward_has_room(void)
 {
-	return backlog < MAX_BACKLOG;
+	return backlog < MAX_BACKLOG && !forward_is_paused();
 }
 
 /* The kernel's writeback cache stays off, because it would trust its own idea of a file's size over home's. */
@@ -132,8 +142,7 @@ static int own_answer(const struct fuse_in_header *head, uint8_t known)
 static void acknowledge_write(struct frame *frame, const struct fuse_in_header *head)
 {
 	const struct fuse_write_in *in = (const void *)(head + 1);
-	if (in->fh >= MAX_HANDLES || handles[in->fh].has_failed || (in->write_flags & FUSE_WRITE_CACHE) ||
-	    (in->flags & O_DSYNC))
+	if (in->fh >= MAX_HANDLES || handles[in->fh].has_failed || (in->flags & O_DSYNC))
 		return;
 	handles[in->fh].unconfirmed_writes++;
 	frame->handle = (uint32_t)in->fh;
@@ -180,6 +189,7 @@ static void send_request(unsigned volume, struct fuse_in_header *head, uint8_t k
 		break;
 	case FUSE_READ:
 	case FUSE_READDIR:
+	case OPCODE_FETCH:
 		frame.cost += ((const struct fuse_read_in *)body)->size;
 		break;
 	case FUSE_ACCESS:
@@ -199,6 +209,26 @@ static void send_request(unsigned volume, struct fuse_in_header *head, uint8_t k
 	wire_send(frame, head, head->len, NULL, 0);
 }
 
+static void send_own(unsigned volume, struct fuse_in_header *head)
+{
+	send_request(volume, head, 0, 0);
+}
+
+/* Returns 0 if the writeback has to wait for its baselines. */
+static int send_writeback(unsigned volume, const struct fuse_in_header *head)
+{
+	const struct fuse_write_in *in = (const void *)(head + 1);
+	struct tracked_file *file = baselines_file(node_slot(volume, head->nodeid));
+	if (file == NULL)
+		die("the kernel has written a page of a file that is not open for writing");
+	if (baseline_fetches_overlap(file->slot, in->offset, in->size))
+		return 0;
+	struct fuse_in_header *request = writeback_encode(file, head);
+	send_own(volume, request);
+	free(request);
+	return 1;
+}
+
 void forward_request(unsigned volume, struct fuse_in_header *head)
 {
 	uint64_t slot = node_slot(volume, head->nodeid);
@@ -211,10 +241,15 @@ void forward_request(unsigned volume, struct fuse_in_header *head)
 	    (((const struct fuse_release_in *)(head + 1))->fh & LOCAL_HANDLE))
 		local_opens_remove(volume, slot);
 	int flags = own_calls_adapt(head), error = flags < 0 ? -flags : own_answer(head, known);
-	if (error == FORWARDED)
+	if (error != FORWARDED)
+		return kernel_reply(volume, head->unique, error, NULL, 0);
+	page_tracking_note_request(volume, head, send_own);
+	if (!is_writeback(head)) {
 		send_request(volume, head, known, flags);
-	else
-		kernel_reply(volume, head->unique, error, NULL, 0);
+	} else if (!send_writeback(volume, head)) {
+		held_writeback = memcpy(allocate(head->len), head, head->len);
+		held_volume = volume;
+	}
 }
 
 /* Other notifications would let the server store data in the kernel, or fetch it from there. */
@@ -223,6 +258,8 @@ static int is_valid_message(const struct frame *frame, const void *payload)
 	const struct fuse_out_header *head = payload;
 	if (frame->type == FRAME_RESIZE)
 		return frame->node != 0;
+	if (frame->type == FRAME_TAIL)
+		return frame->length == sizeof(uint64_t);
 	if (frame->type == FRAME_FOLLOW)
 		return frame->length > 0 && ((const char *)payload)[frame->length - 1] == 0;
 	if (frame->length < sizeof *head)
@@ -251,7 +288,11 @@ void forward_receive(const struct frame *frame, const void *payload)
 	else if (frame->type == FRAME_REPLY && (frame->flags & FLAG_ANSWERED))
 		handles[frame->handle].unconfirmed_writes--;
 	else if (is_valid_message(frame, payload))
-		lanes_deliver(frame, payload);
+		page_tracking_deliver(frame, payload);
 	else
 		die("home has sent an invalid frame of type %u", frame->type);
+	if (held_writeback != NULL && send_writeback(held_volume, held_writeback)) {
+		free(held_writeback);
+		held_writeback = NULL;
+	}
 }

@@ -7,6 +7,9 @@
 /* False while so much is under way that further requests must wait in the kernel. */
 int forward_has_room(void);
 
+/* True while forward_request must not be called at all. */
+int forward_is_paused(void);
+
 void forward_request(unsigned volume, struct fuse_in_header *head);
 
 /* The server is not trusted. An invalid frame ends the client. */

@@ -29,6 +29,14 @@ struct handle *handle_of(const struct node *node, uint64_t id)
 	return id < MAX_HANDLES && handles[id].node == node ? &handles[id] : NULL;
 }
 
+struct handle *handles_next_mappable(const struct node *node, struct handle *previous)
+{
+	for (struct handle *each = previous == NULL ? handles : previous + 1; each < handles + next_id; each++)
+		if (each->node == node && each->access == O_RDWR)
+			return each;
+	return NULL;
+}
+
 unsigned handles_count_mappable(uint32_t job)
 {
 	unsigned count = 0;
@@ -108,6 +116,7 @@ static void note_truncation(struct node *node)
 {
 	changes_read(node);
 	proofs_note_write(node);
+	node->reported_size = 0;
 	node->host_size = node->handle_count == 1 ? 0 : UNKNOWN_SIZE;
 }
 

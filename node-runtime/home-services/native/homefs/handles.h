@@ -20,6 +20,9 @@ operation handles_open, handles_create, handles_create_unnamed;
 /* Returns NULL unless this is a handle of the server for the node. */
 struct handle *handle_of(const struct node *node, uint64_t id);
 
+/* Returns the node's next handle that is open for reading and writing, or NULL. `previous` is NULL for the first. */
+struct handle *handles_next_mappable(const struct node *node, struct handle *previous);
+
 unsigned handles_count_mappable(uint32_t job);
 
 /* This may free the node. */

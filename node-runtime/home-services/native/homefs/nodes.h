@@ -58,6 +58,8 @@ struct node {
 	int64_t changed_at;
 	/* The size that the host's kernel is certain to have, or UNKNOWN_SIZE. */
 	int64_t host_size;
+	/* The size that the host last got, extended by its own writes. Its kernel may have ignored it. */
+	uint64_t reported_size;
 	long long leased_at;
 	struct cached_contents cached;
 	struct program *program;

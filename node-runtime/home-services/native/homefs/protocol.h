@@ -17,7 +17,9 @@ enum {
 	MAX_DATA = 256 * 1024,
 	/* The kernel splits a longer write, and another member's append could fall between the parts. */
 	MAX_WRITE = 1024 * 1024,
-	MAX_PAYLOAD = MAX_WRITE + 8192,
+	/* The masks of an OPCODE_MERGE add an eighth. */
+	MAX_PAYLOAD = MAX_WRITE + MAX_WRITE / 8 + 8192,
+	PAGE_BYTES = 4096,
 	TOKEN_BYTES = 32,
 };
 
@@ -40,6 +42,18 @@ enum frame_type {
 	FRAME_RECALL,
 	/* The client has no handle of its own left for the recalled `node`. */
 	FRAME_UNUSED,
+	/* The next reply is for a read, and has data beyond the size that the kernel knows. The payload is that size.
+	 */
+	FRAME_TAIL,
+};
+
+/* The requests that FUSE does not define. */
+enum {
+	/* A FUSE_WRITE from a mapping. Its data is one change for each page, as page-changes.h describes. */
+	OPCODE_MERGE = 128,
+	/* A FUSE_READ of one whole page for the client itself. It needs no handle, and no later request overtakes it.
+	 */
+	OPCODE_FETCH,
 };
 
 enum frame_flag {

@@ -11,6 +11,7 @@
 
 #include "native/channel-table.h"
 #include "native/clock.h"
+#include "native/homefs-calls.h"
 #include "batch-report.h"
 
 enum { ATOMIC_WRITE_BYTES = 4096, STDERR_GRACE_MS = 3000 };
@@ -45,6 +46,9 @@ void outputs_report_loss(int error, const unsigned char *path, size_t length)
 	has_lost_program = error == ETXTBSY;
 	if (has_lost_program)
 		fprintf(stderr, "plumpos run: %s was overwritten while the job was running it\n", length > 0 ? shown : "a program");
+	else if (error == HOMEFS_PAGE_CONFLICT)
+		fprintf(stderr, "plumpos run: could not write all output of the job: %s: another writer changed the same page, "
+			"and the job's host had too little memory to merge the changes\n", length > 0 ? shown : "a mapped file");
 	else
 		fprintf(stderr, "plumpos run: could not write all output of the job: %s%s%s\n", shown, length > 0 ? ": " : "", strerror(error));
 }

@@ -1,0 +1,13 @@
+/* Keeps the baselines in step with the kernel's cache, for the files that can be mapped for writing. */
+#ifndef HOMEFS_PAGE_TRACKING_H
+#define HOMEFS_PAGE_TRACKING_H
+
+#include "baseline-fetches.h"
+
+/* Call it before a request of the kernel goes home. */
+void page_tracking_note_request(unsigned volume, const struct fuse_in_header *head, request_sender *send);
+
+/* Notes what a valid frame of the server does to the cache, and passes it on to the kernel. */
+void page_tracking_deliver(const struct frame *frame, const void *payload);
+
+#endif
