@@ -94,6 +94,20 @@ test.serial('a host that takes over a database can map all of its shared memory 
   t.is(await inViews('grown', ': >$H/x-shm; H=$H python3 fixtures/locks.py map-grown $A/x-shm'), '0\n');
 });
 
+test.serial('a host that takes over a database sees what home has added to the log that it has open', async (t) => {
+  // The dirty pages make the invalidation slow, and the mapping shows the cache without asking home.
+  const program = `import fcntl, mmap, os, sys
+home, host = sys.argv[1:]
+shared = os.open(host + '-shm', os.O_RDWR | os.O_CREAT)
+log = mmap.mmap(os.open(host + '-wal', os.O_RDWR), 0)
+log[:-4096] = log[4096:]
+os.pwrite(os.open(home + '-wal', os.O_WRONLY), b'row', len(log) - 3)
+fcntl.lockf(shared, fcntl.LOCK_SH, 1, 128)
+print(log[-3:])`;
+  const script = `truncate -s 256K $H/x-wal; python3 -c "${program}" $H/x $A/x`;
+  t.is(await withDelay(one, () => inViews('log', script)), "b'row'\n");
+});
+
 test.serial('a host that closes a database sees what home has done to its shared memory meanwhile', async (t) => {
   const program = `import fcntl, os, sys
 home, host = sys.argv[1:]

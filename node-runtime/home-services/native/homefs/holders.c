@@ -109,7 +109,7 @@ struct holder *holders_expect(struct node *node, enum holder_kind kind, uint64_t
 	return fd < 0 ? add(node, kind, EXPECTED, handle) : add_with(node, kind, EXPECTED, handle, fd);
 }
 
-static int is_database_byte(const struct node *node, const struct fuse_lk_in *in)
+int holders_is_database_byte(const struct node *node, const struct fuse_lk_in *in)
 {
 	const struct name *name = node_name(node);
 	const char *suffix = name == NULL ? NULL : strrchr(name->text, '-');
@@ -208,7 +208,7 @@ int holders_set(struct node *node, const struct fuse_lk_in *in, uint32_t job)
 		return -ENOLCK;
 	if (holder == NULL && (holder = add_owner(node, in, job)) == NULL)
 		return -errno;
-	if (lock->type != F_UNLCK && is_database_byte(node, in))
+	if (lock->type != F_UNLCK && holders_is_database_byte(node, in))
 		return set_database_lock(node, holder, in);
 	if (lock->type == F_UNLCK && lock->start <= DATABASE_BYTE && lock->end >= DATABASE_BYTE) {
 		holder->database_lock = F_UNLCK;
@@ -241,7 +241,7 @@ int holders_test(struct node *node, const struct fuse_lk_in *in, struct fuse_fil
 	struct flock range = range_of(&in->lk);
 	if (holder != NULL && in->lk.start == HOMEFS_OPEN_FILE_PROBE)
 		holder->is_open_file = 1;
-	if (holders_have_database(node) && is_database_byte(node, in)) {
+	if (holders_have_database(node) && holders_is_database_byte(node, in)) {
 		uint32_t held = strongest_database_lock(node, holder);
 		*conflict = (struct fuse_file_lock){ DATABASE_BYTE, DATABASE_BYTE, F_UNLCK, 0 };
 		conflict->type = conflicts(held, in->lk.type) ? held : F_UNLCK;

@@ -46,4 +46,7 @@ void holders_drop_handle(struct node *node, uint64_t handle);
 /* Whether this host has the node to itself as the shared memory of a SQLite database in WAL mode. */
 int holders_have_database(const struct node *node);
 
+/* Whether this is the lock that every connection to such a database holds. */
+int holders_is_database_byte(const struct node *node, const struct fuse_lk_in *in);
+
 #endif

@@ -42,6 +42,13 @@ static int try_lock(struct node *node, const struct fuse_lk_in *in, uint32_t job
 		return result;
 	changes_read(NULL);
 	ticket->flags |= FLAG_ORDERED;
+	/* SQLite has opened the database and its log before this lock, and another machine may have written them since.
+	 */
+	if (host_caches && holders_is_database_byte(node, in)) {
+		if (!had_database)
+			changes_barrier();
+		ticket->flags |= FLAG_BARRIER;
+	}
 	return had_database ? 0 : freshness_ensure(node, ticket, NULL, 1);
 }
 
