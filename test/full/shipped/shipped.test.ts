@@ -5,6 +5,7 @@ import { expectKindsAfterMoves } from '../../helpers/job-basics.ts';
 import { testCapturedState, testFilesAsAtHome } from '../../helpers/kernel-cases.ts';
 import { testNothingLeftBehind, virtualLabForJobs } from '../../helpers/lab-fixtures.ts';
 import { testPidRanges } from '../../helpers/pid-cases.ts';
+import { userShell } from '../../helpers/user-shell.ts';
 import { testZdtmIn } from '../../helpers/zdtm-tests.ts';
 
 const lab = virtualLabForJobs();
@@ -17,6 +18,20 @@ testCapturedState(lab);
 testFilesAsAtHome(lab);
 testPidRanges(lab, 12);
 testZdtmIn(lab, 'cow00 fpu00 futex grow_map02 rseq00 timers vdso01'.split(' '));
+
+test.serial('jobs on two nodes write different bytes of one mapped page, and keep them all', async (t) => {
+  const program = `import mmap, os, sys, time
+n = int(sys.argv[1]); page = mmap.mmap(os.open("page", os.O_RDWR), 0)
+page[n] = 48 + n; open(f"wrote{n}", "w")
+while not os.path.exists(f"wrote{3 - n}"): time.sleep(0.2)`;
+  const jobs = `for n in 1 2; do plumpos run --on n$n python3 -c '${program}' $n || echo failed & done; wait`;
+  t.is(await userShell(lab, 'mapped-page')(`echo .... >page; ${jobs}; cat page`), '.12.');
+});
+
+test.serial('a Slurm job on a node finds in its log what it has just printed', async (t) => {
+  const job = 'for i in $(seq 10); do seq 20000; echo step$i; grep -qx step$i log || exit; done';
+  t.is(await userShell(lab, 'own-log')(`sbatch -W -w n1 -o log --wrap '${job}' >&2; tail -n 1 log`), 'step10');
+});
 
 test.serial('a job whose node is cut off continues from its periodic checkpoint, and repeats no output', async (t) => {
   const { install, step } = checkpointSteps(lab);
