@@ -25,6 +25,7 @@ for (const [situation, name, args] of [
   ['the host has read the page before', 'cached', 'rb'],
   ['the host has read the page through an earlier open for writing', 'cached', 'r+b'],
   ['a page is written back twice', 'twice'],
+  ['the host stores the same bytes again after home has cleared them', 'reused'],
   ['the host also uses write()', 'written'],
   ['the host also reads past its cache', 'direct'],
   ['home writes to a page that is dirty on the host', 'invalidated'],
@@ -44,6 +45,13 @@ test.serial('a host keeps a file cached that jobs open for writing but only read
   await rig.sh('head -c 4M /dev/urandom >home/input; cat <>one/input >/dev/null');
   link.bytesFromHome = 0;
   t.is(await rig.sh('cmp - home/input <>one/input'), '');
+  t.true(link.bytesFromHome < 2 ** 20, `${link.bytesFromHome} bytes`);
+});
+
+test.serial('a host keeps a file cached that jobs open for writing only to lock it', async (t) => {
+  await rig.sh('head -c 4M /dev/urandom >home/locked; : <>one/locked; cat one/locked >/dev/null');
+  link.bytesFromHome = 0;
+  t.is(await rig.sh('flock 0 <>one/locked; cmp one/locked home/locked'), '');
   t.true(link.bytesFromHome < 2 ** 20, `${link.bytesFromHome} bytes`);
 });
 

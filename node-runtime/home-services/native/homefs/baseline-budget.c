@@ -11,7 +11,7 @@
 #include "lanes.h"
 #include "native/clock.h"
 #include "native/io.h"
-#include "settling.h"
+#include "page-drops.h"
 
 /* The copies get a sixteenth of the available memory, between 1 MB and 1 GB. All numbers count chunks. */
 enum { COPIES_DIVISOR = 16, MIN_COPIED = 16, MAX_COPIED = 16384 };
@@ -80,31 +80,16 @@ static void free_some_copies(void)
 		baselines_drop_copies(LIST_ITEM(file->copied.previous, struct chunk, by_copy_use));
 }
 
-static void add_to_lane(const struct tracked_file *file, enum frame_type type, const void *payload, uint32_t length)
-{
-	struct frame frame = { .length = length, .type = (uint8_t)type, .volume = file->volume, .node = file->slot };
-	frame.serial = settled_serial;
-	lanes_deliver(&frame, payload);
-}
-
-/*
- * A chunk can go once the kernel has dropped its pages. Older kernels write back a copy of a page, which may still be
- * queued then. The requests of a FRAME_RESIZE come after it.
- */
+/* A chunk can go once the kernel has dropped its pages. */
 static void begin_dropping(struct tracked_file *file)
 {
-	struct {
-		struct fuse_out_header head;
-		struct fuse_notify_inval_inode_out body;
-	} out = { { sizeof out, FUSE_NOTIFY_INVAL_INODE, 0 }, { .ino = slot_id(file->slot), .len = CHUNK_BYTES } };
 	uint64_t left = clamp(total_chunks - max_chunks, MIN_DROPPED, MAX_DROPPED);
 	for (struct list *link = file->chunks.previous; link != &file->chunks && left-- > 0; link = link->previous) {
 		struct chunk *chunk = LIST_ITEM(link, struct chunk, by_use);
 		chunk->is_dropping = 1;
-		out.body.off = (int64_t)chunk->offset;
-		add_to_lane(file, FRAME_INVALIDATE, &out, sizeof out);
+		page_drops_add(file, chunk->offset, CHUNK_BYTES);
 	}
-	add_to_lane(file, FRAME_RESIZE, "", 0);
+	page_drops_await_writeback(file);
 	dropping_slot = file->slot;
 }
 

@@ -115,6 +115,7 @@ void baselines_remove_chunk(struct chunk *chunk)
 	free_copies(chunk);
 	list_remove(&chunk->by_offset);
 	list_remove(&chunk->by_use);
+	list_remove(&chunk->by_flush);
 	chunk->file->chunk_count--;
 	total_chunks--;
 	free(chunk);
@@ -172,6 +173,13 @@ void baseline_set(struct tracked_file *file, uint64_t offset, const uint8_t page
 		chunk->kinds[index] = BASELINE_HASH;
 		chunk->values[index] = extents_hash(page, PAGE_BYTES);
 	}
+}
+
+void baseline_note_flush(struct tracked_file *file, uint64_t offset)
+{
+	struct chunk *chunk = use_chunk(file, offset);
+	chunk->flushed_pages |= 1U << page_of(offset);
+	list_add(&file->flushed, &chunk->by_flush);
 }
 
 void baseline_update(struct tracked_file *file, uint64_t offset, const uint8_t *bytes, size_t length)

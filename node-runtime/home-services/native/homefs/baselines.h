@@ -14,6 +14,8 @@ enum baseline_kind { BASELINE_UNKNOWN, BASELINE_HASH, BASELINE_PATTERN, BASELINE
 struct tracked_file {
 	/* The chunks, and those of them that have copies. The most recently used ones come first. */
 	struct list link, chunks, copied;
+	/* The chunks that have `flushed_pages`. */
+	struct list flushed;
 	unsigned chunk_count, copied_count;
 	/* The handles that are open for reading and writing. Without one the file is idle. */
 	unsigned handle_count;
@@ -21,11 +23,11 @@ struct tracked_file {
 	uint8_t volume;
 	/* The kernel has dropped the pages that it had before the tracking began. */
 	uint8_t is_complete;
-	uint8_t is_written, has_lost_copies;
+	uint8_t is_written, has_plain_writes, has_lost_copies;
 };
 
 struct chunk {
-	struct list by_offset, by_use, by_copy_use;
+	struct list by_offset, by_use, by_copy_use, by_flush;
 	struct tracked_file *file;
 	uint64_t offset;
 	/* The hash or the pattern of each page. */
@@ -33,6 +35,8 @@ struct chunk {
 	uint8_t kinds[CHUNK_PAGES], *copies;
 	/* A range of one page, counted from `offset`. See baseline_note_tail. */
 	uint32_t tail_start, tail_end;
+	/* One bit for each page that was written back since the last fsync. */
+	uint16_t flushed_pages;
 	/* The kernel was told to drop these pages, and none has been used since. */
 	uint8_t is_dropping;
 };
@@ -61,6 +65,9 @@ uint64_t baseline_hash(const struct tracked_file *file, uint64_t offset);
 /* Returns whether the bytes of the baseline are known, and has copied them to `page` then. */
 int baseline_get(const struct tracked_file *file, uint64_t offset, uint8_t page[PAGE_BYTES]);
 void baseline_set(struct tracked_file *file, uint64_t offset, const uint8_t page[PAGE_BYTES]);
+
+/* Notes that the kernel has written the page back. */
+void baseline_note_flush(struct tracked_file *file, uint64_t offset);
 
 /* Notes that the kernel has put these bytes into one page. */
 void baseline_update(struct tracked_file *file, uint64_t offset, const uint8_t *bytes, size_t length);

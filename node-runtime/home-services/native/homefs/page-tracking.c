@@ -13,6 +13,7 @@
 #include "baseline-budget.h"
 #include "lanes.h"
 #include "page-changes.h"
+#include "page-drops.h"
 #include "process.h"
 
 /* The kernel caches at most this much in one folio. */
@@ -71,6 +72,7 @@ static void note_write(struct tracked_file *file, const struct fuse_write_in *in
 		return baselines_remove_file(file);
 	if (in->write_flags & (FUSE_WRITE_CACHE | FUSE_WRITE_LOCKOWNER))
 		return;
+	file->has_plain_writes = 1;
 	const uint8_t *data = (const void *)(in + 1);
 	for (uint64_t at = in->offset, end = at + in->size; at < end; at += length_in_page(at, end))
 		baseline_fetches_update(file, at, data + (at - in->offset), length_in_page(at, end), send);
@@ -106,7 +108,7 @@ static void note_release(struct tracked_file *file, const struct fuse_in_header 
 		return;
 	if (baseline_budget_is_dropping(file->slot))
 		await_reply(file->volume, head, 0, 0);
-	if (file->is_written || file->chunk_count == 0)
+	if (file->is_written)
 		baselines_remove_file(file);
 	else
 		list_add(&idle_files, &file->link);
@@ -126,6 +128,8 @@ static void note_tracked(struct tracked_file *file, const struct fuse_in_header 
 		return;
 	case FUSE_FALLOCATE:
 		return note_allocation(file, head, send);
+	case FUSE_FSYNC:
+		return page_drops_add_flushed(file);
 	case FUSE_RELEASE:
 		return note_release(file, head);
 	case FUSE_FORGET:

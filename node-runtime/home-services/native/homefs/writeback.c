@@ -66,6 +66,7 @@ struct fuse_in_header *writeback_encode(struct tracked_file *file, const struct 
 		change.length = length_in_page(change.offset, end);
 		memcpy(change.bytes, (const uint8_t *)(in + 1) + (change.offset - in->offset), change.length);
 		out = encode_page(file, &change, out);
+		baseline_note_flush(file, change.offset);
 	}
 	baseline_note_tail(file, in->offset + in->size);
 	memcpy(request, head, sizeof *head + sizeof *in);
