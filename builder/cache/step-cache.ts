@@ -48,7 +48,9 @@ export class StepCache {
       await rm(work, { recursive: true, force: true });
     }
     // The inputs can include the cluster secret.
-    await writeFile(path.join(this.#root, `${name}.json`), JSON.stringify(inputs), { mode: 0o600 });
+    await writeFile(`${work}.json`, JSON.stringify(inputs), { mode: 0o600 });
+    // A concurrent step of the same name must not read half of this file.
+    await rename(`${work}.json`, path.join(this.#root, `${name}.json`));
     return { folder, why };
   }
 

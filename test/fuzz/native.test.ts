@@ -1,4 +1,4 @@
-// Runs the parsers of the C programs under libFuzzer, ASan and UBSan. The gate only replays the fixed corpus.
+// Runs the parsers of the C programs under libFuzzer, ASan and UBSan. Without a seed, it replays the fixed corpus.
 import { globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
@@ -37,7 +37,8 @@ const explores = process.env['PLUMPOS_SEED'] !== undefined;
 
 test.before(async () => {
   const flags = ['-Wall', '-Wextra', '-Werror', ...PREPROCESSOR_FLAGS, '-URUN_DIR'];
-  flags.push(`-DRUN_DIR="${directory}"`, `-DRELAY_DIR="${directory}"`);
+  // Each target runs in a subdirectory. A relative path keeps the objects the same from run to run.
+  flags.push('-DRUN_DIR=".."', '-DRELAY_DIR=".."');
   const options = { cwd: root, flags, sanitize: true, fuzz: true };
   await compileC(mainProgram, globSync(SOURCES, { cwd: root }), options);
   const mfsFlags = [...flags, '-Dwritev=fake_kernel_writev'];

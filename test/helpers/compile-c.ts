@@ -1,8 +1,10 @@
 // Compiles C programs for tests with the pinned toolchain, so that running the tests needs no installed compiler.
 
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import os from 'node:os';
+import { hash } from 'node:crypto';
+import { mkdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
+import { cacheFolder } from '#builder/cache/cache-folder.ts';
+import { StepCache } from '#builder/cache/step-cache.ts';
 import { findGcc } from '#builder/host/gcc.ts';
 import type { Tools } from '#builder/host/tool-tree.ts';
 import { testTools } from './test-tools.ts';
@@ -27,43 +29,39 @@ export interface CompileOptions {
 export async function compileC(out: string, sources: readonly string[], options: CompileOptions): Promise<void> {
   const { cwd, flags = [], unchecked = [], sanitize = false, fuzz = false, isLibrary = false } = options;
   const trees = { tools: await testTools('image'), libc: await testTools('libc') };
-  const { tools } = trees;
-  const work = mkdtempSync(path.join(os.tmpdir(), 'plumpos-cc-'));
-  try {
-    const checked = sanitize ? ['-fsanitize=address,undefined', '-fno-sanitize-recover=all'] : [];
-    const all = [
-      '-quiet',
-      '-g',
-      '-O1',
-      '-std=gnu11',
-      isLibrary ? '-fPIC' : '-fPIE',
-      '-fno-omit-frame-pointer',
-      ...includes(trees),
-      ...(fuzz ? ['-fsanitize-coverage=trace-pc,trace-cmp'] : []),
-      ...flags,
-    ];
-    const objects = [...sources, ...unchecked].map(async (source, index) => {
-      const stem = path.join(work, String(index));
-      await tools.run(
-        findGcc(tools).cc1,
-        [...all, ...(index < sources.length ? checked : []), '-o', `${stem}.s`, source],
-        { cwd },
-      );
-      await tools.run('as', ['--64', '-o', `${stem}.o`, `${stem}.s`]);
-      return `${stem}.o`;
-    });
-    mkdirSync(path.dirname(out), { recursive: true });
-    if (isLibrary) return void (await tools.run('ld', ['-shared', '-o', out, ...(await Promise.all(objects))]));
-    if (options.isStatic === true) return await linkStatic(trees, await Promise.all(objects), out);
-    await link(
-      trees,
-      [...(await Promise.all(objects)), ...(fuzz ? libFuzzer(await testTools('fuzzer')) : [])],
-      out,
-      sanitize,
-    );
-  } finally {
-    rmSync(work, { recursive: true });
-  }
+  const checked = sanitize ? ['-fsanitize=address,undefined', '-fno-sanitize-recover=all'] : [];
+  const all = [
+    '-quiet',
+    '-g',
+    '-O1',
+    '-std=gnu11',
+    isLibrary ? '-fPIC' : '-fPIE',
+    '-fno-omit-frame-pointer',
+    ...includes(trees),
+    ...(fuzz ? ['-fsanitize-coverage=trace-pc,trace-cmp'] : []),
+    ...flags,
+  ];
+  const objects = await Promise.all([
+    ...sources.map((source) => cachedObject(trees.tools, [...all, ...checked, source], cwd)),
+    ...unchecked.map((source) => cachedObject(trees.tools, [...all, source], cwd)),
+  ]);
+  mkdirSync(path.dirname(out), { recursive: true });
+  if (isLibrary) return void (await trees.tools.run('ld', ['-shared', '-o', out, ...objects]));
+  if (options.isStatic === true) return await linkStatic(trees, objects, out);
+  await link(trees, [...objects, ...(fuzz ? libFuzzer(await testTools('fuzzer')) : [])], out, sanitize);
+}
+
+/** The key has the preprocessed source, so that it changes with every header. */
+async function cachedObject(tools: Tools, args: readonly string[], cwd: string): Promise<string> {
+  const { cc1 } = findGcc(tools);
+  const { stdout } = await tools.run(cc1, ['-E', '-fno-working-directory', ...args], { cwd });
+  const inputs = { args, source: hash('sha256', `${stdout}`) };
+  const { folder } = await new StepCache(cacheFolder(process.env)).result('test-object', inputs, async (work) => {
+    await tools.run(cc1, [...args, '-o', `${work}/code.s`], { cwd });
+    await tools.run('as', ['--64', '-o', `${work}/code.o`, `${work}/code.s`]);
+    rmSync(`${work}/code.s`);
+  });
+  return path.join(folder, 'code.o');
 }
 
 function libFuzzer(tree: Tools): string[] {
