@@ -6,10 +6,9 @@ import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { avaEnvironment, avaFolder, type StartAva } from '../host/ava.ts';
 import { openTools } from '../host/open-tools.ts';
-import { chooseAccelerator } from './kvm-probe.ts';
 import { labKernel } from './lab-kernel.ts';
 import { startRootPc } from './root-pc.ts';
-import { openSupplies } from './supplies.ts';
+import { openSupplies, withWorkingKvm } from './supplies.ts';
 
 /** Under emulation on a slow CPU, the tests take more than an hour. */
 const LIMIT_SECONDS = 4 * 3600;
@@ -36,11 +35,10 @@ export async function startAvaPc(
 ): Promise<AvaPc> {
   const supplies = await openSupplies(options);
   const kernel = async () => readFile((await labKernel(supplies)).vmlinuz);
-  const accel = await chooseAccelerator(supplies.qemu, supplies.cacheFolder, options.env, kernel);
   // Fetch the toolchain that the tests compile with now, because the PC has no network.
   await openTools('libc', options);
   const directories = [root, supplies.cacheFolder, ...APT].filter((directory) => existsSync(directory));
-  const vm = await startRootPc({ ...supplies, accel }, directories, LIMIT_SECONDS);
+  const vm = await startRootPc(await withWorkingKvm(supplies, kernel), directories, LIMIT_SECONDS);
   const environment = {
     PATH: `${avaFolder(root)}:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin`,
     LD_LIBRARY_PATH: options.env['LD_LIBRARY_PATH'] ?? '',

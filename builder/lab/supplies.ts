@@ -8,6 +8,7 @@ import type { DebReference } from '../formats/print-uris.ts';
 import type { AptRoot } from '../host/apt-root.ts';
 import { openApt, openTools, type OpenToolsOptions } from '../host/open-tools.ts';
 import type { Tools } from '../host/tool-tree.ts';
+import { chooseAccelerator, type ProbeKernel } from './kvm-probe.ts';
 import type { VmTools } from './types.ts';
 import { vmToolsOf } from './vm-tools.ts';
 
@@ -21,6 +22,7 @@ export interface LabSupplies extends OpenToolsOptions {
   /** The tools that run VMs. */
   readonly vm: Tools;
   readonly qemu: VmTools;
+  /** Emulation, unless PLUMPOS_ACCEL or {@link withWorkingKvm} has chosen KVM. */
   readonly accel: 'tcg' | 'kvm';
   readonly signal: AbortSignal;
 }
@@ -40,9 +42,13 @@ export async function openSupplies(
   const image = await openTools('image', options);
   const vm = await openTools('vm', options);
   const qemu = vmToolsOf(vm);
-  // A lab starts unattended, so it defaults to the accelerator that works everywhere.
   const accel = env['PLUMPOS_ACCEL'] === 'kvm' ? 'kvm' : 'tcg';
   return { cacheFolder: directory, cache: new StepCache(directory), apt, image, vm, qemu, accel, env, signal, notice };
+}
+
+/** Returns the supplies with KVM as their accelerator, if that can boot the kernel. */
+export async function withWorkingKvm(supplies: LabSupplies, kernel: ProbeKernel): Promise<LabSupplies> {
+  return { ...supplies, accel: await chooseAccelerator(supplies.qemu, supplies.cacheFolder, supplies.env, kernel) };
 }
 
 /** Resolves packages and their dependencies. The result is cached until apt's package lists change. */

@@ -15,6 +15,7 @@ import { HEAD_KINDS } from '../../lab/head/packages.ts';
 import { checkChoices, memoryOf } from '../../lab/room/machine-spec.ts';
 import { namesIn } from '../../lab/room/per-name.ts';
 import { allSeats, checkNumber, nodeNames, type Seat } from '../../lab/room/seats.ts';
+import { sourceNewerThan } from '../../lab/stale-image.ts';
 import { type Arch, OUTPUTS } from '../../plan/arch.ts';
 import { machineTable } from './machine-table.ts';
 import { parseCount } from './words.ts';
@@ -102,7 +103,7 @@ export const upVerb = defineVerb({
     checkSettings(settings, io);
     if (settings.native) checkNative(values);
     if (await isLabRunning(settings.folder)) throw alreadyRunningError();
-    if (values.iso === undefined) await buildMissingImages(settings, io);
+    if (values.iso === undefined) await prepareImages(settings, io);
     const machines = await startLabProcess(settings, io.env, io.signal, (text) => io.err(text));
     io.out(values.json ? `${JSON.stringify(machines)}\n` : machineTable(machines));
     io.err(pasteable(nextCommand(machines.map(({ name }) => name)), io.env));
@@ -227,10 +228,14 @@ function alreadyRunningError(): PlumpError {
   });
 }
 
-async function buildMissingImages(settings: LabSettings, io: Io): Promise<void> {
+/** Builds the images that are missing, and says so if the sources have changed since the last build. */
+async function prepareImages(settings: LabSettings, io: Io): Promise<void> {
   const { arch } = perMachine(settings);
   for (const one of new Set<Arch>(['amd64', ...nodeNames(settings.wiring).map(arch)]))
     if (!existsSync(path.join(path.dirname(settings.iso), OUTPUTS[one].iso))) await build(one, io);
+  const newer = sourceNewerThan(settings.iso, root, io.cwd);
+  if (newer === undefined) return;
+  io.err(pasteable(`the image is older than ${path.relative(io.cwd, newer)}; to update it: plumpos build`, io.env));
 }
 
 /** Runs `plumpos build`. Its output goes to stderr, because our stdout carries data. */

@@ -6,13 +6,14 @@ import { PlumpError } from '#runtime/base/errors.ts';
 import { cacheFolder } from '../../cache/cache-folder.ts';
 import { lock } from '../../cache/lock.ts';
 import { NativePlatform } from '../containers/native-platform.ts';
+import { readFirstKernel } from '../own-image.ts';
 import { privateDirectory } from '../room/private-folder.ts';
 import { Lab } from '../room/room.ts';
 import { read32BitImage, readLabImage } from '../room/room-image.ts';
 import { nodeNames } from '../room/seats.ts';
 import { waitForConvergence } from '../room/settled.ts';
 import { VirtualPlatform } from '../room/virtual-platform.ts';
-import { openSupplies } from '../supplies.ts';
+import { openSupplies, withWorkingKvm } from '../supplies.ts';
 import { isLabRunning } from './control-client.ts';
 import { type RequestHandler, serveControl } from './control-server.ts';
 import { controlSocket } from './lab-folder.ts';
@@ -133,10 +134,13 @@ async function openLab(
   const machines = perMachine(settings);
   const needs32Bit = nodeNames(settings.wiring).some((name) => machines.arch(name) === 'i586');
   const image32 = needs32Bit ? await read32BitImage(image, settings.keyFile) : undefined;
-  const supplies = await openSupplies(
+  const emulated = await openSupplies(
     { env, signal: dispatcher.stop, notice: (text) => dispatcher.notice(text) },
     settings.headSuite,
   );
+  // KVM hides a feature that a CPU model lacks, but may still execute its instructions.
+  const needsEmulation = settings.cpu.length > 0 || needs32Bit;
+  const supplies = needsEmulation ? emulated : await withWorkingKvm(emulated, () => readFirstKernel(image.iso));
   const options = { ...settings, ...machines, image, image32, supplies };
   if (settings.native) return owned.use(new Lab(options, await NativePlatform.open(options)));
   const platform = await VirtualPlatform.open(options);
