@@ -72,14 +72,17 @@ for (const [what, command] of Object.entries({
   });
 
 test.serial('a shell writes behind the output of a captured process whose deputy was killed', async (t) => {
-  using plain = await PlainProcess.start(rig, '{ python3 count.py; echo after; } >out 2>/dev/null');
+  const script = 'python3 count.py; until [ -e stop ]; do sleep 0.05; done; echo after';
+  using plain = await PlainProcess.start(rig, `{ ${script}; } >out 2>/dev/null`);
   t.is(await capture(rig, plain.pid), 'captured');
   await untilItCounts(plain);
   const counted = plain.read('out');
   await until('the deputy runs', () => readStat(plain.pid)?.state === 'S');
   process.kill(plain.pid, 'SIGKILL');
-  await plain.ended;
+  await rig.sh(`plumpos wait ${plain.pid}`);
+  await plain.finish();
   t.true(plain.read('out').startsWith(counted));
+  t.is(afterCount(plain.read('out')), 'after\n');
 });
 
 test.serial('running processes that share an output file overwrite no line of a captured one', async (t) => {
@@ -148,8 +151,14 @@ test.serial('the sleeps, waits and large writes of a process continue after a fa
 
 test.serial('a child that exits during a capture ends no wait of another thread', async (t) => {
   using plain = await PlainProcess.start(rig, await compileFixture(rig.path('work-here'), 'ignored-signal'));
-  // The capture can fail, because the child exits in the middle of it.
-  t.regex(await capture(rig, plain.pid), /^captured$|freezing it failed/);
+  const children = () => readFileSync(`/proc/${plain.pid}/task/${plain.pid}/children`, 'utf8');
+  // The first capture can fail, but only because the child has exited in the middle of it.
+  const first = await capture(rig, plain.pid);
+  t.regex(first, /^captured$|freezing it failed/);
+  if (first !== 'captured') {
+    await until('the child has exited', () => children() === '');
+    t.is(await capture(rig, plain.pid), 'captured');
+  }
   t.is(await plain.finish(), '0 waits ended\n');
 });
 

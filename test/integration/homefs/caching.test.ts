@@ -1,4 +1,5 @@
 // A host answers most calls from its caches, and still sees every change at home after a barrier.
+import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { startFuzz } from '../../helpers/fuzz.ts';
 import { HomefsRig } from '../../helpers/homefs-rig.ts';
@@ -11,24 +12,28 @@ test.after.always(() => rig[Symbol.asyncDispose]());
 
 const [FUSE_READ, FUSE_READDIR] = [15, 28];
 
+const [COLD_RUNS, WARM_RUNS, MAX_RUNS] = [2, 5, 100];
+
+/** Counts the pages that the kernel has reclaimed and then needed again. Those that homefs invalidates do not count. */
+const refaults = () => /^workingset_refault_file (\d+)$/m.exec(readFileSync('/proc/vmstat', 'utf8'))?.[1];
+
 /**
- * Lists the requests of the worst warm run, each after a barrier as at the start of a job. The kernel may reclaim cached
- * pages at any time. A run that reads them again does not count, nor does the next, which asks for their access times.
+ * Lists the requests of the worst warm run, each after a barrier as at the start of a job. A run is repeated only if it
+ * has read while the kernel refilled reclaimed pages. So is the next one, which asks for their access times.
  */
 async function warmRequests(command: string): Promise<number[]> {
-  const runs: number[][] = [];
-  for (let run = 0; run < 7; run++) {
+  const warm: number[][] = [];
+  for (let run = 0, nextWarm = COLD_RUNS; warm.length < WARM_RUNS; run++) {
+    if (run === MAX_RUNS) throw new Error('the kernel keeps reclaiming cached pages');
     await rig.sh('stat -f work');
     link.requests = [];
+    const before = refaults();
     const output = await rig.sh(`cd /mnt; export HOME=/mnt TMPDIR=/dev/shm; exec ${command}`, 'root');
     if (output !== '') throw new Error(output);
-    runs.push([...link.requests]);
+    const hasRead = link.requests.some((opcode) => opcode === FUSE_READ || opcode === FUSE_READDIR);
+    if (hasRead && refaults() !== before) nextWarm = run + COLD_RUNS;
+    if (run >= nextWarm) warm.push([...link.requests]);
   }
-  const reads = runs.map((run) => run.filter((opcode) => opcode === FUSE_READ || opcode === FUSE_READDIR).length);
-  // A single run can also read less than a warm one, so the least count that repeats is the warm one.
-  const warmReads = Math.min(...reads.filter((count, at) => reads[at - 1] === count));
-  const warm = runs.filter((_, at) => reads[at] === warmReads && reads[at - 1] === warmReads);
-  if (warm.length === 0) throw new Error(`no two runs in a row were warm; their reads: ${reads}`);
   return warm.reduce((worst, run) => (run.length > worst.length ? run : worst));
 }
 
