@@ -85,19 +85,11 @@ export function avaEnvironment(root: string): Readonly<Record<string, string>> {
   return { NO_COLOR: '1', NODE_COMPILE_CACHE: path.join(root, 'node_modules/.cache/compiled') };
 }
 
-/**
- * Starts ava on this machine with the pinned Node.js.
- * @param nice the niceness, from 0 to 19.
- */
-export function localAva(
-  root: string,
-  signal: AbortSignal,
-  nice = 0,
-  env: Readonly<Record<string, string>> = {},
-): StartAva {
+/** Starts ava on this machine with the pinned Node.js. */
+export function localAva(root: string, signal: AbortSignal, env: Readonly<Record<string, string>> = {}): StartAva {
   return (avaArgs) => {
     const bin = avaFolder(root);
-    const [file, ...args] = endsWithUs(['nice', '-n', String(nice), path.join(bin, 'ava'), ...avaArgs], 'TERM');
+    const [file, ...args] = endsWithUs([path.join(bin, 'ava'), ...avaArgs], 'TERM');
     const child = execa(file, args, {
       cwd: root,
       reject: false,

@@ -81,10 +81,13 @@ export function textReport(io: Io): TestReport {
   };
 }
 
+const MAX_STAGES_SHOWN = 15;
+
+/** Lists the slowest stages. It has no total, because stages overlap. */
 function stageTable(times: readonly StageTime[]): readonly string[] {
-  const sum = (field: 'seconds' | 'budgetSeconds') => times.reduce((total, time) => total + time[field], 0);
-  const rows = [...times, { name: 'total', seconds: sum('seconds'), budgetSeconds: sum('budgetSeconds') }];
-  const width = Math.max(...rows.map(({ name }) => name.length));
+  const slowest = times.toSorted((a, b) => b.seconds - a.seconds).slice(0, MAX_STAGES_SHOWN);
+  const rows = times.filter((time) => slowest.includes(time));
+  const width = Math.max('stage'.length, ...rows.map(({ name }) => name.length));
   const line = (name: string, time: string, budget: string) =>
     `${name.padEnd(width)}  ${time.padStart(7)}  ${budget.padStart(6)}`;
   return [

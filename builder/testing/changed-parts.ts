@@ -1,8 +1,8 @@
 // Chooses the parts of the full tier that own the changed files.
 import { execa } from 'execa';
 import { PlumpError } from '#runtime/base/errors.ts';
-import { FULL_PARTS, type Part } from './full-tier.ts';
 import { OWNERS } from './owners.ts';
+import { FULL_PARTS, type Part } from './parts.ts';
 
 /** Documentation, settings of tools, the test runner, and tests that are outside the full tier. */
 const NO_PART =

@@ -27,19 +27,12 @@ const NPM_CHECKS: readonly (readonly [string, string, ...string[]])[] = [
 const C_FLAGS = ['-xc', '-std=gnu11', '-nostdinc', ...PREPROCESSOR_FLAGS];
 const C_HEADERS = ['usr/lib/llvm-14/lib/clang/*/include', 'usr/include/x86_64-linux-gnu', 'usr/include'];
 
-/**
- * Runs the linters one after the other, on the pinned Node.js in the checkout `root`.
- * @param nice the niceness, from 0 to 19
- */
-export async function* runChecks(
-  root: string,
-  io: Pick<Io, 'env' | 'err' | 'signal'>,
-  nice = 0,
-): AsyncGenerator<CheckResult> {
+/** Runs the linters one after the other, on the pinned Node.js in the checkout `root`. */
+export async function* runChecks(root: string, io: Pick<Io, 'env' | 'err' | 'signal'>): AsyncGenerator<CheckResult> {
   const bin = path.join(root, 'node_modules/.bin');
   const env = { PATH: `${bin}:${process.env['PATH'] ?? ''}`, NO_COLOR: '1' };
   const check = async (name: string, file: string, args: readonly string[]): Promise<CheckResult> => {
-    const { exitCode, all } = await execa('nice', ['-n', String(nice), file, ...args], {
+    const { exitCode, all } = await execa(file, args, {
       cwd: root,
       all: true,
       reject: false,

@@ -27,18 +27,19 @@ export interface Suite {
   readonly kind: Kind;
   /** Globs of its test files, relative to the checkout. */
   readonly globs: readonly string[];
-  /** The nice value, for a suite that should only use the CPU time that another one leaves. */
-  readonly nice?: number;
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** A timed step of a test run. Its lanes run concurrently, and the suites of a lane in order. */
+/** One entry of the queue of a test run. Its suites run in order. */
 export interface Stage {
   readonly name: string;
-  readonly budgetMinutes: number;
+  readonly suites: readonly Suite[];
+  /** The command that runs it again. */
+  readonly command: string;
+  /** Other stages may run at the same time. */
+  readonly sharesCpus?: boolean;
   /** Whether its tests also need the 32-bit image. */
   readonly needs32BitImage?: boolean;
-  /** Neighbouring stages with the same name here use one lab. */
+  /** Neighbouring stages with the same name here use one lab. They do not share the CPUs. */
   readonly sharedLab?: string | undefined;
-  readonly lanes: readonly (readonly Suite[])[];
 }

@@ -1,72 +1,124 @@
-// Runs the stages of either tier, times them and reports the result.
+// Runs the stages of any tier, times them and reports the result.
+import { existsSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import path from 'node:path';
+import { systemClock } from '#runtime/base/clock.ts';
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
 import type { Io } from '#runtime/cli/verb.ts';
+import { cacheFolder } from '../cache/cache-folder.ts';
 import { buildCurrentImage } from '../host/build-current-image.ts';
 import type { StageTime, TestOutcome, TestReport } from '../progress/test-report.ts';
-import { IMAGE_BUDGET_MINUTES } from './gate.ts';
+import { costOf, writeCosts } from './costs.ts';
+import { idleMeter } from './idle-cpus.ts';
 import { KINDS, type Stage } from './kinds.ts';
-import { runSuite, type SuiteContext } from './run-suite.ts';
+import { runQueue } from './queue.ts';
+import { runSuite } from './run-suite.ts';
 import { SharedLab } from './shared-lab.ts';
 
-/** The budget for the 32-bit image. Its first build compiles Linux, and later ones take seconds. */
-const SOURCE_BUILD_BUDGET_MINUTES = 20;
+/** A stage that exceeds it is reported but does not fail, because a busy machine is no fault of the code. */
+const BUDGET_SECONDS = 9 * 60;
+/** The first build of the 32-bit image compiles Linux. */
+const I586_BUILD_SECONDS = { first: 25 * 60, later: 3 * 60 } as const;
 
 export interface TestRun {
   /** The checkout. */
   readonly root: string;
   readonly match: string | undefined;
+  /** No stage starts that would end after this many minutes. */
+  readonly minutes: number | undefined;
+  /** Tells the user which tests these stages lack, and how to run them. */
+  readonly notIncluded?: string;
   readonly report: TestReport;
   readonly io: Io;
 }
 
-/**
- * Builds the image if a stage needs it, then runs the stages in order. A stage that exceeds its budget is reported
- * but does not fail, because a busy machine is no fault of the code.
- * @returns the exit status
- */
+/** Builds the image if a stage needs it, and runs the stages. @returns the exit status */
 export async function runStages(stages: readonly Stage[], run: TestRun): Promise<number> {
-  const { root, report, io } = run;
-  const counts = { passed: 0, failed: 0 };
-  const onOutcome = (outcome: TestOutcome) => {
-    counts[outcome.passed ? 'passed' : 'failed']++;
-    report.test(outcome);
-  };
-  const times: StageTime[] = [];
-  const timed = async (name: string, budgetMinutes: number, work: () => Promise<void>) => {
-    const start = performance.now();
-    await work();
-    times.push({ name, seconds: (performance.now() - start) / 1000, budgetSeconds: 60 * budgetMinutes });
-  };
-  const needsImage = stages.some(({ lanes }) => lanes.flat().some(({ kind }) => KINDS[kind].needsImage));
-  if (needsImage) await timed('image', IMAGE_BUDGET_MINUTES, () => buildCurrentImage(root, io));
-  if (stages.some(({ needs32BitImage }) => needs32BitImage))
-    await timed('image-i586', SOURCE_BUILD_BUDGET_MINUTES, () => buildCurrentImage(root, io, 'i586'));
-  await using lab = new SharedLab(root);
-  for (const stage of stages) {
-    const [env, failedBefore] = [await lab.use(stage.sharedLab), counts.failed];
-    await timed(stage.name, stage.budgetMinutes, () => runLanes(stage, { ...run, env, onOutcome }));
-    // A test that has failed may have left jobs or faults behind.
-    if (counts.failed > failedBefore) await lab.stop();
-  }
-  report.stages(times);
-  const seconds = times.reduce((sum, time) => sum + time.seconds, 0);
-  report.result(counts.passed, counts.failed, seconds);
-  if (counts.passed + counts.failed === 0) throw new PlumpError('PLUMP_USAGE', 'no test matches');
-  return counts.failed === 0 ? EXIT.done : EXIT.failed;
+  const { root, io, minutes = Number.POSITIVE_INFINITY } = run;
+  const clock = systemClock();
+  const deadline = clock.now() + 60_000 * minutes;
+  await using runner = new StageRunner(stages, run);
+  if (stages.some(({ suites }) => suites.some(({ kind }) => KINDS[kind].needsImage)))
+    await runner.timed('image', () => buildCurrentImage(root, io));
+  const leftOut = await runQueue(stages, {
+    clock,
+    deadline,
+    cpus: availableParallelism(),
+    idleCpus: idleMeter(),
+    costOf: ({ name, needs32BitImage }) => costOf(name) + (needs32BitImage === true ? secondsFor32BitImage(io) : 0),
+    run: (stage, stop) => runner.run(stage, stop),
+  });
+  return runner.finish(leftOut);
 }
 
-/** Runs the lanes concurrently. When one of them throws, the others are stopped. */
-async function runLanes({ lanes }: Stage, context: SuiteContext): Promise<void> {
-  const stop = new AbortController();
-  const io = { ...context.io, signal: AbortSignal.any([context.io.signal, stop.signal]) };
-  const runs = lanes.map(async (lane) => {
-    for (const suite of lane) await runSuite(suite, { ...context, io });
-  });
-  try {
-    await Promise.all(runs);
-  } catch (error) {
-    stop.abort();
-    await Promise.allSettled(runs);
-    throw error;
+function secondsFor32BitImage({ env }: Io): number {
+  return I586_BUILD_SECONDS[existsSync(path.join(cacheFolder(env), 'steps/linux-i586.json')) ? 'later' : 'first'];
+}
+
+class StageRunner implements AsyncDisposable {
+  readonly #stages: readonly Stage[];
+  readonly #run: TestRun;
+  readonly #lab: SharedLab;
+  readonly #begun = performance.now();
+  readonly #counts = { passed: 0, failed: 0 };
+  readonly #times: StageTime[] = [];
+  readonly #failed = new Set<Stage>();
+  #image32: Promise<void> | undefined;
+
+  constructor(stages: readonly Stage[], run: TestRun) {
+    this.#stages = stages;
+    this.#run = run;
+    this.#lab = new SharedLab(run.root);
+  }
+
+  async timed(name: string, work: () => Promise<void>): Promise<void> {
+    const start = performance.now();
+    await work();
+    this.#times.push({ name, seconds: (performance.now() - start) / 1000, budgetSeconds: BUDGET_SECONDS });
+  }
+
+  async run(stage: Stage, stop: AbortSignal): Promise<void> {
+    const { root, report } = this.#run;
+    const io = { ...this.#run.io, signal: AbortSignal.any([this.#run.io.signal, stop]) };
+    const onOutcome = (outcome: TestOutcome) => {
+      this.#counts[outcome.passed ? 'passed' : 'failed']++;
+      if (!outcome.passed) this.#failed.add(stage);
+      report.test(outcome);
+    };
+    io.signal.throwIfAborted();
+    const position = `${this.#stages.indexOf(stage) + 1} of ${this.#stages.length}`;
+    report.notice(`-- stage ${position}, at minute ${(this.#seconds() / 60).toFixed(1)}: ${stage.name}`);
+    const env = await this.#lab.use(stage.sharedLab);
+    if (stage.needs32BitImage === true)
+      await (this.#image32 ??= this.timed('image-i586', () => buildCurrentImage(root, io, 'i586')));
+    await this.timed(stage.name, async () => {
+      for (const suite of stage.suites) await runSuite(suite, { ...this.#run, io, env, onOutcome });
+    });
+    // A test that has failed may have left jobs or faults behind.
+    if (this.#failed.has(stage)) await this.#lab.stop();
+  }
+
+  /** @returns the exit status */
+  finish(leftOut: readonly Stage[]): number {
+    const { report, io, notIncluded } = this.#run;
+    const { passed, failed } = this.#counts;
+    const good = new Set(this.#stages.filter((stage) => !this.#failed.has(stage)).map(({ name }) => name));
+    if (io.env['PLUMPOS_WRITE_COSTS'] === '1') writeCosts(this.#times.filter(({ name }) => good.has(name)));
+    report.stages(this.#times);
+    if (leftOut.length > 0) report.notice(`No time was left for: ${leftOut.map(({ name }) => name).join(' ')}`);
+    if (notIncluded !== undefined) report.notice(notIncluded);
+    for (const { name, command } of this.#failed) report.notice(`${name} failed. To repeat it, run: ${command}`);
+    report.result(passed, failed, this.#seconds());
+    if (passed + failed === 0)
+      throw new PlumpError('PLUMP_USAGE', leftOut.length > 0 ? 'no test fits into --minutes' : 'no test matches');
+    return failed === 0 ? EXIT.done : EXIT.failed;
+  }
+
+  #seconds(): number {
+    return (performance.now() - this.#begun) / 1000;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#lab.stop();
   }
 }

@@ -29,7 +29,7 @@ type UntimedOutcome = Omit<TestOutcome, 'kind' | 'seconds'>;
 const EMULATION_FACTOR = 5;
 const MAX_PCS = 2;
 
-export async function runSuite({ kind, globs, nice, env }: Suite, context: SuiteContext): Promise<void> {
+export async function runSuite({ kind, globs, env }: Suite, context: SuiteContext): Promise<void> {
   const { root, match, report, io } = context;
   const start = performance.now();
   let previous = start;
@@ -39,7 +39,7 @@ export async function runSuite({ kind, globs, nice, env }: Suite, context: Suite
     previous = now;
   };
   if (kind === 'lint') {
-    if (match === undefined) for await (const check of runChecks(root, io, nice)) add(check);
+    if (match === undefined) for await (const check of runChecks(root, io)) add(check);
   } else {
     const found = [...new Set(globSync([...globs], { cwd: root }))].toSorted();
     const { files, env: merged } = kind === 'unit' ? mergeFiles(root, found) : { files: found, env: {} };
@@ -53,7 +53,7 @@ export async function runSuite({ kind, globs, nice, env }: Suite, context: Suite
     const problems =
       kind === 'integration' && process.getuid?.() !== 0
         ? await runInPcs(run, context)
-        : await runAva({ ...run, start: localAva(root, io.signal, nice, { ...context.env, ...env, ...merged }) });
+        : await runAva({ ...run, start: localAva(root, io.signal, { ...context.env, ...env, ...merged }) });
     for (const notes of problems) add({ name: 'every test file loads and ends', passed: false, notes });
   }
   report.kind(kind, (performance.now() - start) / 1000);

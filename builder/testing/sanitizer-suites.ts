@@ -1,11 +1,11 @@
-// The suites of the part `sanitizers`, which repeats the gate's tests of C programs with ASan and UBSan.
+// The suites of the part `sanitizers`, which repeats the integration tests of C programs with ASan and UBSan.
 import { IMAGE_PROGRAMS, isLibrary } from '../steps/c-programs.ts';
 import type { Suite } from './kinds.ts';
 
 /** The libraries and the probe work only inside or under CRIU, and the lab's agent is always sanitized in its test. */
 const PROGRAMS = IMAGE_PROGRAMS.filter((name) => !isLibrary(name) && name !== 'criu-probe' && name !== 'lab-agent');
 
-/** The gate runs job-rewind, job-services and job-stream with the sanitizers already. */
+/** job-rewind, job-services and job-stream always run with the sanitizers. */
 const JOB_TESTS = 'job-{descriptors,home-needs,lifetime,stdio,terminal,verbs}';
 const OTHER_TESTS = '{cant-move,freeze,homefs,mfs,queue,relay,rsh,run-at-home,speed,stopped-tasks}';
 

@@ -1,4 +1,4 @@
-// The gate's boots: the image starts from CD, USB stick and network, and the running node is as documented.
+// The image starts from CD, USB stick and network, and the running node is as documented.
 import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
 import { readTextScreen } from '#builder/lab/text-screen.ts';

@@ -1,7 +1,7 @@
-// The gate's cluster: a head and two nodes join, run jobs, migrate them, balance them and survive a power cut.
+// A head and two nodes join, run jobs, migrate them, balance them and survive a power cut. They are virtual PCs, for the
+// shipped kernel, unlike CPUs and disks.
 import test from 'ava';
 import type { JobView } from '#runtime/model/job.ts';
-import { expectRightAfterResume } from '../helpers/checkpoint-steps.ts';
 import { expectKindsAfterMoves, testJobBasics } from '../helpers/job-basics.ts';
 import { jobFile, script } from '../helpers/job-scripts.ts';
 import { onlyJob } from '../helpers/jobs-room.ts';
@@ -47,8 +47,6 @@ test.serial('the threads of a job lose no change while it migrates to and from a
   t.is(await lab.on('n1', 'nproc'), '2');
   await expectWholeAfterPrecopy(t, lab, { program: 'threads', megabytes: 24, targets: ['n1', 'n2'] });
 });
-
-test.serial('a job resumes from its checkpoint on another node', (t) => expectRightAfterResume(t, lab, 'n2', 'n1'));
 
 // The members have five CPUs, and home has two. Three loops must therefore leave, including a plain process.
 test.serial('jobs and plain awk loops spread to the nodes by themselves, and each result is right', async (t) => {

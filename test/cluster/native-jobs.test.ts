@@ -1,4 +1,4 @@
-// The gate's native cluster. Without root, everyday.test.ts runs these tests in its virtual PCs.
+// The basic tests of jobs, in the native lab. Without root, everyday.test.ts runs these tests in its virtual PCs.
 import test from 'ava';
 import { expectKindsAfterMoves, testJobBasics } from '../helpers/job-basics.ts';
 import { labForJobs, testNothingLeftBehind } from '../helpers/lab-fixtures.ts';

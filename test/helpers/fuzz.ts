@@ -13,12 +13,12 @@ export interface Fuzz {
   mutate(bytes: Buffer): Buffer;
 }
 
-/** The gate uses this seed, so that a new finding cannot fail an unrelated change. `test full fuzz` uses a fresh one. */
-const GATE_SEED = 20_030_611;
+/** The default seed is fixed, so that a new finding cannot fail an unrelated change. `test full fuzz` uses a fresh one. */
+const DEFAULT_SEED = 20_030_611;
 
-/** Starts a fuzz run with the seed in PLUMPOS_SEED, or with the gate's. */
+/** Starts a fuzz run with the seed in PLUMPOS_SEED, or with the default one. */
 export function startFuzz(): Fuzz {
-  const seed = Number(process.env['PLUMPOS_SEED'] ?? GATE_SEED);
+  const seed = Number(process.env['PLUMPOS_SEED'] ?? DEFAULT_SEED);
   const random = seededRandom(seed);
   const below = (limit: number) => Math.floor(random() * limit);
   const bytes = (length: number) => Buffer.from(Array.from({ length }, () => below(256)));

@@ -1,4 +1,4 @@
-// The gate's tests of jobs that need no boot and no pre-copy. As root they run in the native lab, which is much faster.
+// The basic tests of jobs that need no boot and no pre-copy. As root they run in the native lab, which is much faster.
 import test, { type ExecutionContext } from 'ava';
 import { expectAsAtHome } from './as-at-home.ts';
 import { withoutMoves } from './job-output.ts';

@@ -22,7 +22,7 @@ export async function bundledFixture(name: (typeof BUNDLED_FIXTURES)[number]): P
   return `${directory}/${name}.mjs`;
 }
 
-/** The programs that the gate tests with ASan and UBSan. */
+/** The programs that the integration tests always run with ASan and UBSan. */
 export function sanitizedPrograms(): Promise<string> {
   return nativePrograms(['plumpos', 'relay', 'shim']);
 }

@@ -1,4 +1,4 @@
-// The combinations of firmware, medium and addressing that the gate does not boot.
+// The combinations of firmware, medium and addressing that test/boot and the part `lockdown` do not boot.
 import test from 'ava';
 import { testBootPath } from '../../helpers/boot-matrix.ts';
 import { withBoot } from '../../helpers/boots.ts';
@@ -13,7 +13,6 @@ testBootPath('a BIOS PC joins from the network and fetches its root by TFTP', {
 });
 testBootPath('a UEFI PC joins from a CD, with an e1000 NIC', { firmware: 'uefi', medium: 'cd', nicModel: 'e1000' });
 testBootPath('a UEFI PC joins from a USB stick', { firmware: 'uefi', medium: 'usb' });
-testBootPath('a PC with Secure Boot joins from a CD', { firmware: 'secureboot', medium: 'cd' });
 testBootPath('a PC with Secure Boot joins from a USB stick', { firmware: 'secureboot', medium: 'usb' });
 
 test('a PC without a DHCP server joins with the address typed at the menu', async (t) => {

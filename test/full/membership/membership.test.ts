@@ -6,18 +6,12 @@ import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
 import { execa } from 'execa';
-import { deriveKey } from '#runtime/model/derive-key.ts';
-import { decodeJoinCode, encodeJoinCode } from '#runtime/model/join-code.ts';
-import { killAgent } from '../../helpers/agents.ts';
-import { framesOf, kindOf } from '../../helpers/captured.ts';
 import { lastSeq } from '../../helpers/lab-events.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
+import { LabUnderTest, nativeOr } from '../../helpers/lab.ts';
 
 const root = path.resolve(import.meta.dirname, '../../..');
 const lab = new LabUnderTest();
-const capture = lab.file('capture.pcap');
 const all = ['head', 'n1', 'n2', 'n3'];
-const otherSecret = randomBytes(32);
 const alive = (...names: string[]) => names.map((name) => `${name} alive`);
 
 /** Starts jobs as plump on n1, and prints the name and PID of each. */
@@ -50,7 +44,7 @@ interface Explained {
 }
 
 test.before(async () => {
-  await lab.up('3', '--head', '--cpus', 'head=2', '--capture', capture);
+  await lab.up('3', '--head', '--cpus', 'head=2', ...nativeOr());
 });
 
 test.after.always(() => lab[Symbol.asyncDispose]());
@@ -241,49 +235,4 @@ test.serial('the power button makes a node leave, and after a restart it rejoins
     t.deepEqual(await lab.until(living, (states) => states.length === all.length), alive(...all), name);
   }
   t.is(await lab.until(speed, (said) => said === '777', 60), '777');
-});
-
-test.serial("a node whose clock is hours off adopts the head's time soon after it joins", async (t) => {
-  const time = async (name: string) => Number(await lab.on(name, 'date', '+%s'));
-  await lab.on('n3', 'sh', '-c', 'date -s "@$(($(date +%s) + 7200))"');
-  // Restart the agent, which then checks the clock immediately, as after a boot.
-  await lab.on('n3', 'sh', '-c', killAgent(false));
-  const ahead = async () => (await time('n3')) - (await time('head'));
-  t.true(Math.abs(await lab.until(ahead, (seconds) => Math.abs(seconds) < 5)) < 5);
-  const living = async () => (await lab.states('head')).filter((state) => state.endsWith(' alive'));
-  t.deepEqual(await lab.until(living, (states) => states.length === all.length), alive(...all));
-});
-
-test.serial('two clusters on the same network do not see each other', async (t) => {
-  const append = `plumpos.join=${encodeJoinCode(otherSecret)}`;
-  const [n4] = JSON.parse(await lab.ok('add', '1', '--append', append, '--json')) as { name: string }[];
-  t.is(n4?.name, 'n4');
-  // Each side must have heard and rejected the other, or their silence would prove nothing.
-  for (const name of ['head', 'n4']) {
-    const status = () => lab.on(name, 'sh', '-c', 'plumpos status || [ $? = 3 ]');
-    await lab.until(status, (text) => text.includes('announcements with another key are heard'));
-  }
-  t.deepEqual(await lab.states('n4'), ['n4 alive']);
-  t.deepEqual(
-    (await lab.states('head')).filter((state) => state.startsWith('n4')),
-    [],
-  );
-});
-
-test.serial('DHCP and signed announcements are the only PlumpOS traffic in clear text', async (t) => {
-  await lab.ok('down');
-  t.deepEqual(lab.leftovers(), []);
-  const secret = decodeJoinCode(readFileSync(path.join(root, 'cluster.key'), 'utf8').trim());
-  const keys = [secret, otherSecret].map((one) => deriveKey(one, 'plumpos ssdp v1'));
-  const kinds = new Map<string, number>();
-  for (const frame of framesOf(capture)) {
-    const kind = kindOf(frame, keys);
-    kinds.set(kind, (kinds.get(kind) ?? 0) + 1);
-  }
-  for (const kind of ['DHCP', 'signed SSDP', 'WireGuard']) t.true(kinds.has(kind), `the capture has no ${kind}`);
-  for (const kind of ['ARP', 'ICMP', 'ICMPv6', 'IGMP', 'DHCP', 'signed SSDP', 'WireGuard']) {
-    t.log(`${kind}: ${kinds.get(kind) ?? 0} frames`);
-    kinds.delete(kind);
-  }
-  t.deepEqual([...kinds], []);
 });

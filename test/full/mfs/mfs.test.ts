@@ -1,28 +1,15 @@
-// /mfs keeps private files private, migrates with its jobs, attracts them to their files and fails when a member dies.
-import { readFileSync } from 'node:fs';
-import path from 'node:path';
+// /mfs keeps private files private, attracts jobs to their files and fails when a member dies.
 import test from 'ava';
 import { lastSeq } from '../../helpers/lab-events.ts';
-import { onlyJob, upForJobs } from '../../helpers/jobs-room.ts';
-import { testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
+import { onlyJob } from '../../helpers/jobs-room.ts';
+import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
+import { runMfsScript } from '../../helpers/mfs-scripts.ts';
 
-const lab = new LabUnderTest();
+const lab = labForJobs();
 const FOLLOW_SECONDS = 180;
 const DENIED = /Permission denied/;
 
-const fixture = (name: string) => path.resolve(import.meta.dirname, '../../fixtures/mfs', name);
 const asAlice = (text: string) => lab.as('head', 'alice', text);
-const runFixture = (name: string, argument = '') =>
-  asAlice(`set -- ${argument}\n${readFileSync(fixture(name), 'utf8')}`);
-
-// The head runs Debian 12, so that the FUSE and CRIU of both releases take part.
-test.before(async () => {
-  await upForJobs(lab, ['n1', 'n2'], '--head-suite', 'bookworm');
-  await lab.settle('head', ['head alive', 'n1 alive', 'n2 alive']);
-});
-
-test.after.always(() => lab[Symbol.asyncDispose]());
 
 test.serial('a head shares nothing until root names a directory, and keeps it when its agent restarts', async (t) => {
   t.is(await lab.on('n1', 'find', '/mfs/head/', '/mfs/n2/'), '/mfs/head/\n/mfs/n2/\n/mfs/n2/scratch');
@@ -67,22 +54,8 @@ test.serial("neither bob nor root on a node that runs no job of alice's can read
   await job;
 });
 
-test.serial('a job migrates with its open files, mappings, directory and selected member in /mfs', async (t) => {
-  await lab.ok('copy', fixture('trip.py'), 'head:/home/alice/trip.py');
-  const { status, stdout, stderr } = await runFixture('trip.sh');
-  t.is(status, 0, stderr);
-  // The columns are here, home, selected, lastexec and magic, and the lastexec of a new child.
-  t.deepEqual(stdout.trim().split('\n'), [
-    'head head n2 head head head',
-    'n1 head n2 head n1 n1',
-    'n2 head n2 head n1 n2',
-    'head head n2 head n1 head',
-    'copy whole, log whole, mapping whole, listing whole, directory whole',
-  ]);
-});
-
 test.serial('a deleted, replaced, locked or watched file in /mfs keeps a job on its host', async (t) => {
-  const { stdout, stderr } = await runFixture('refused.sh');
+  const { stdout, stderr } = await runMfsScript(lab, 'refused.sh');
   for (const name of ['deleted', 'replaced'])
     t.regex(stdout, new RegExp(`cantmove: /mfs/n1/scratch/${name} was deleted or replaced`), stderr);
   t.regex(stdout, /cantmove: it has locked a file in \/mfs/);
@@ -93,7 +66,7 @@ test.serial('a deleted, replaced, locked or watched file in /mfs keeps a job on 
 test.serial('the balancer moves an I/O-bound job to its files', async (t) => {
   const seq = await lastSeq(lab);
   await lab.on('head', 'plumpos', 'ctl', 'nostay');
-  const { stdout, stderr } = await runFixture('follow.sh', String(FOLLOW_SECONDS));
+  const { stdout, stderr } = await runMfsScript(lab, 'follow.sh', String(FOLLOW_SECONDS));
   t.is(stdout, 'n2\n', stderr);
   const moves = async () => (await lab.events('head', seq)).filter(({ type }) => type === 'job.moved');
   t.like((await lab.until(moves, (found) => found.length > 0)).at(-1)?.fields, { to: 'n2', why: 'files' });

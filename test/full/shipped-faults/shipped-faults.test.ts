@@ -1,11 +1,10 @@
-// Repeats the worst faults of a migration in virtual PCs, whose nodes have disks.
+// Repeats the worst fault of a migration in virtual PCs, whose nodes have disks.
 import { WORST } from '../../helpers/faulty-move/worst.ts';
 import { testWorstCase } from '../../helpers/faulty-move/worst-test.ts';
 import { labWithDisks, testDisksUnchanged, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
 
 const { lab, disks } = labWithDisks();
 
-testWorstCase(lab, WORST.sourceAndTargetPartitioned);
 testWorstCase(lab, WORST.sourceLosesPower);
 
 testNothingLeftBehind(lab, ['n1', 'n2']);

@@ -1,7 +1,6 @@
 // Repeats some native tests on the shipped kernel and CRIU. The native lab has this machine's kernel and a newer CRIU.
 import test from 'ava';
 import { checkpointSteps, RIGHT_OUTPUT } from '../../helpers/checkpoint-steps.ts';
-import { expectKindsAfterMoves } from '../../helpers/job-basics.ts';
 import { testCapturedState, testFilesAsAtHome } from '../../helpers/kernel-cases.ts';
 import { testNothingLeftBehind, virtualLabForJobs } from '../../helpers/lab-fixtures.ts';
 import { testPidRanges } from '../../helpers/pid-cases.ts';
@@ -9,10 +8,6 @@ import { userShell } from '../../helpers/user-shell.ts';
 import { testZdtmIn } from '../../helpers/zdtm-tests.ts';
 
 const lab = virtualLabForJobs();
-
-test.serial('memory, files, locks, sockets, timers and child processes leave home with a job and return', (t) =>
-  expectKindsAfterMoves(t, lab, ['home', 'n1', 'home']),
-);
 
 testCapturedState(lab);
 testFilesAsAtHome(lab);

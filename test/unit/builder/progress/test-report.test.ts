@@ -94,10 +94,5 @@ test('the stage table shows each time beside its budget and marks an overrun', (
     { name: 'image', seconds: 90, budgetSeconds: 180 },
     { name: 'cluster', seconds: 690, budgetSeconds: 660 },
   ]);
-  t.deepEqual(err, [
-    'stage    minutes  budget',
-    'image        1.5     3.0',
-    'cluster     11.5    11.0  over budget',
-    'total       13.0    14.0',
-  ]);
+  t.deepEqual(err, ['stage    minutes  budget', 'image        1.5     3.0', 'cluster     11.5    11.0  over budget']);
 });

@@ -3,7 +3,7 @@ import path from 'node:path';
 import test from 'ava';
 import { startAvaPc } from '#builder/lab/ava-in-pc.ts';
 
-const root = path.resolve(import.meta.dirname, '../..');
+const root = path.resolve(import.meta.dirname, '../../..');
 /** This test mounts a file system, so it needs root. */
 const ROOT_TEST = 'test/integration/remove-directory.test.ts';
 

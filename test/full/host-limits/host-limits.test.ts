@@ -1,0 +1,84 @@
+// Hosts enforce a guest's limits, follow home's disks, and report one that is full.
+import test from 'ava';
+import type { HostedView } from '#runtime/model/job.ts';
+import { withoutMoves } from '../../helpers/job-output.ts';
+import { script } from '../../helpers/job-scripts.ts';
+import { disksForHome, migrate, onlyJob } from '../../helpers/jobs-room.ts';
+import { testNothingLeftBehind, virtualLabForJobs } from '../../helpers/lab-fixtures.ts';
+import { untilCreated } from '../../helpers/until-created.ts';
+
+const lab = virtualLabForJobs();
+const asAlice = (text: string) => lab.as('head', 'alice', text);
+
+// Jobs in containers would all see the same boot ID.
+test.serial('plumpos all runs a command on every member and prefixes each line with its name', async (t) => {
+  const { status, stdout, stderr } = await asAlice('plumpos all -- cat /proc/sys/kernel/random/boot_id');
+  t.is(status, 0, stderr);
+  const lines = stdout.trim().split('\n').toSorted();
+  t.deepEqual(
+    lines.map((line) => line.split(': ')[0]),
+    ['head', 'n1', 'n2'],
+  );
+  t.is(new Set(lines.map((line) => line.split(': ')[1])).size, 3, stdout);
+});
+
+test.serial("a host lists its guest's owner and enforces its limits, and top at home shows the job", async (t) => {
+  const job = asAlice('plumpos run --on n1 --cpu 1 sleep 1000');
+  const { pid = 0, id } = (await onlyJob(lab, 60)) ?? {};
+  const [guest] = JSON.parse(await lab.on('n1', 'plumpos', 'ps', '--guests', '--json')) as HostedView[];
+  t.deepEqual([guest?.home, guest?.uid, guest?.command], ['head', 1000, 'sleep 1000']);
+  const limits = `cd /sys/fs/cgroup/plumpos-jobs/${id}-*; cat cpu.max pids.max`;
+  t.is(await lab.on('n1', 'sh', '-c', limits), '100000 100000\n4096');
+  t.regex((await asAlice('plumpos top')).stdout, new RegExp(`^${pid} +n1 +running .* sleep 1000$`, 'm'));
+  await asAlice(`plumpos kill ${pid}`);
+  t.is((await job).status, 143);
+});
+
+const UNSAVED = /^plumpos run: .*\/home\/alice\/disk\/note.*No space left on device$/m;
+
+/** Keeps alice's second disk full until the result is disposed. */
+async function fullDisk(): Promise<AsyncDisposable> {
+  await disksForHome(lab);
+  await asAlice('dd if=/dev/zero bs=64k of=disk/full; sync disk/full; dd if=/dev/zero bs=1k >>disk/full');
+  return { [Symbol.asyncDispose]: async () => void (await asAlice('rm disk/full')) };
+}
+
+test.serial(
+  "a job whose write failed on home's full disk ends with 1 and does not move, unlike its neighbour",
+  async (t) => {
+    await using _ = await fullDisk();
+    const wait = 'until [ -e ends ]; do sleep 0.5; done';
+    const job = asAlice(`plumpos run --on n1 -- sh -c 'echo words >disk/note; touch wrote; ${wait}'`);
+    await untilCreated(lab, 'wrote', job);
+    const { pid = 0 } = (await onlyJob(lab, 60)) ?? {};
+    const other = await asAlice("plumpos run --on n1 -- sh -c 'echo words >elsewhere'");
+    const move = await migrate(lab, pid, 'n2');
+    await asAlice('touch ends');
+    const { status, stderr } = await job;
+    t.deepEqual([other.status, other.stderr], [0, '']);
+    t.regex(move.stderr, /its home has refused a write/);
+    t.regex(stderr, UNSAVED);
+    t.is(status, 1);
+  },
+);
+
+test.serial("a migrating job keeps its files on home's other disks and tmpfs mounts", async (t) => {
+  await disksForHome(lab);
+  const { status, stdout, stderr } = await lab.exec('head', ['sh', '-c', script('mounts.sh')]);
+  t.is(status, 0, `${stdout}${stderr}`);
+  t.deepEqual(
+    withoutMoves(stdout.trim().split('\n')),
+    [
+      'foreign takes nothing before',
+      'hers',
+      'stick written out',
+      'stick needs its folder no more',
+      'foreign takes nothing after',
+      ...['disk', 'tree', 'mémoire'].map((name) => `${name} is a file system of its own`),
+      ...['disk', 'tree', 'tree/sub', 'mémoire'].map((name) => `${name} whole`),
+    ],
+    stderr,
+  );
+});
+
+testNothingLeftBehind(lab, ['n1', 'n2']);
