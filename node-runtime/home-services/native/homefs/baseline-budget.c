@@ -57,12 +57,20 @@ static unsigned chunk_count(const struct tracked_file *file)
 	return file->chunk_count;
 }
 
-/* Returns the oldest idle file that has something to free, or else the open file that has most. */
+/*
+ * Returns the oldest idle file that has something to free, or else the open file that has most. It removes the empty
+ * idle files on its way, so that no later search has to pass them again.
+ */
 static struct tracked_file *choose_file(unsigned (*count)(const struct tracked_file *))
 {
-	for (struct list *link = idle_files.previous; link != NULL && link != &idle_files; link = link->previous)
-		if (count(LIST_ITEM(link, struct tracked_file, link)) > 0)
-			return LIST_ITEM(link, struct tracked_file, link);
+	for (struct list *link = idle_files.previous; link != NULL && link != &idle_files;) {
+		struct tracked_file *file = LIST_ITEM(link, struct tracked_file, link);
+		link = link->previous;
+		if (count(file) > 0)
+			return file;
+		if (file->chunk_count == 0)
+			baselines_remove_file(file);
+	}
 	struct tracked_file *largest = LIST_ITEM(open_files.next, struct tracked_file, link);
 	LIST_EACH (link, &open_files)
 		if (count(LIST_ITEM(link, struct tracked_file, link)) > count(largest))

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "native/tunnel.h"
 #include "inputs.h"
+#include "native/tunnel.h"
 #include "outputs.h"
 
 enum { FAILED = 1 << 8 }; /* exit status 1, encoded as in wait(2) */
@@ -13,7 +13,8 @@ enum { FAILED = 1 << 8 }; /* exit status 1, encoded as in wait(2) */
 int final_wait_status(int wait_status)
 {
 	if (tunnel_has_lost_descriptors())
-		fprintf(stderr, "plumpos: descriptors were sent over a socket of the job, and could not be delivered\n");
+		fprintf(stderr,
+		        "plumpos: descriptors were sent over a socket of the job, and could not be delivered\n");
 	static int reported_error;
 	int read_error = inputs_error();
 	if (read_error != 0 && read_error != reported_error)
