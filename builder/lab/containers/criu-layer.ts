@@ -1,11 +1,13 @@
 // Makes the CRIU that all machines of a native lab use.
 
-import { createReadStream, existsSync } from 'node:fs';
+import { createReadStream } from 'node:fs';
 import { cp, mkdir, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { createZstdDecompress } from 'node:zlib';
 import { execa } from 'execa';
+import { messageOf } from '#runtime/base/errors.ts';
 import { NEWER_CRIU_DIRECTORY } from '#runtime/model/criu-versions.ts';
+import { hashFile } from '../../cache/hash-files.ts';
 import type { LabSupplies } from '../supplies.ts';
 
 const TREE = `plumpos/${NEWER_CRIU_DIRECTORY}`;
@@ -21,13 +23,25 @@ export async function writeCriuLayer(
   library: string,
   layer: string,
 ): Promise<void> {
+  try {
+    const inputs = { files: await Promise.all([head, library, import.meta.filename].map(hashFile)) };
+    const make = (out: string) => makeLayer(supplies, head, library, path.join(out, 'layer'));
+    const { folder } = await supplies.cache.result('lab-criu', inputs, make);
+    await cp(path.join(folder, 'layer'), layer, { recursive: true, verbatimSymlinks: true });
+  } catch (error) {
+    await mkdir(layer, { recursive: true });
+    supplies.notice(
+      `jobs cannot migrate in this lab, because it cannot take a newer CRIU from ${head}: ${messageOf(error)}`,
+    );
+  }
+}
+
+async function makeLayer(supplies: LabSupplies, head: string, library: string, layer: string): Promise<void> {
   const libraries = path.join(layer, 'usr/lib');
   await mkdir(libraries, { recursive: true });
   const input = createReadStream(head).pipe(createZstdDecompress());
-  const { stderr } = await execa('tar', ['--extract', '--directory', libraries, TREE], { input, reject: false });
+  await execa('tar', ['--extract', '--directory', libraries, TREE], { input });
   const program = path.join(libraries, TREE, 'criu');
-  if (!existsSync(program))
-    return supplies.notice(`jobs cannot migrate in this lab, because ${head} has no newer CRIU: ${stderr}`);
   await cp(library, path.join(libraries, TREE, 'lib', path.basename(library)));
   await supplies.image.run('patchelf', ['--add-needed', path.basename(library), program]);
   await mkdir(path.join(layer, 'usr/sbin'));

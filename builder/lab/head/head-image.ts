@@ -5,6 +5,7 @@ import { createReadStream } from 'node:fs';
 import path from 'node:path';
 import { SQUASHFS_RECIPE, squashTar } from '../../host/squashfs.ts';
 import { hashFolder } from '../../cache/hash-files.ts';
+import { lock } from '../../cache/lock.ts';
 import { labInitrd } from '../lab-initrd.ts';
 import { allModules, type LabKernel } from '../lab-kernel.ts';
 import { type LabSupplies, resolveOnce } from '../supplies.ts';
@@ -36,6 +37,8 @@ export async function headImage(
   kernel: LabKernel,
   kind: HeadKind = 'server',
 ): Promise<HeadImage> {
+  // Labs that start together would each make the same image.
+  await using _lock = await lock(path.join(supplies.cacheFolder, `head-${kind}.lock`), supplies);
   const packages = await resolveOnce(supplies, KINDS[kind].packages);
   const inputs = {
     packages: packages.map((deb) => deb.hash),
