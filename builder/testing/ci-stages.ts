@@ -9,14 +9,16 @@ import { allStages, HEAD_CLUSTER_STAGE, ISO_CLUSTER } from './tiers.ts';
 /** This code depends most on the kernel, and the native lab has another one than the image. */
 const NEEDS_HEAD_CLUSTER = /^node-runtime\/(host|criu|capture|home-services|native)\/|^test\/cluster\/everyday/;
 
-export interface Change {
+export interface CiRun {
   readonly files: readonly string[];
   /** It decides the rotation and the seed of the fuzz part, so that a run can be repeated. */
   readonly commit: string;
+  /** The kernel of the 32-bit image is in the cache. */
+  readonly isI586Cached: boolean;
 }
 
 /** @param root the checkout */
-export function ciStages(root: string, { files, commit }: Change): readonly Stage[] {
+export function ciStages(root: string, { files, commit, isI586Cached }: CiRun): readonly Stage[] {
   const digest = (text: string) => Number.parseInt(hash('sha256', `${commit} ${text}`).slice(0, 8), 16);
   const owners = new Set(partsForFiles(files).map(({ name }) => name));
   const isOwner = ({ name }: Stage) => owners.has(name) || files.includes(`test/${name}.test.ts`);
@@ -33,6 +35,7 @@ export function ciStages(root: string, { files, commit }: Change): readonly Stag
       ...['lint', 'unit'].flatMap((first) => all.filter(({ name }) => name === first)),
       ...(files.some((file) => NEEDS_HEAD_CLUSTER.test(file)) ? [HEAD_CLUSTER_STAGE] : []),
       ...all.filter(isOwner),
+      ...rotation.filter(({ name }) => isI586Cached && name === 'i586'),
       ...all,
       ...rotation.filter(isOwner),
       ...rotation,

@@ -1,6 +1,7 @@
 // The seconds that each stage has taken on two cores. They order the queue, and tell CI what still fits.
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { cacheFolder } from '../cache/cache-folder.ts';
 import type { StageTime } from '../progress/test-report.ts';
 
 const FILE = path.join(import.meta.dirname, 'costs.json');
@@ -23,4 +24,9 @@ export function writeCosts(times: readonly StageTime[]): void {
   for (const { name, seconds } of times) costs.set(name, Math.ceil(seconds));
   const sorted = [...costs].toSorted(([a], [b]) => (a < b ? -1 : 1));
   writeFileSync(FILE, `${JSON.stringify(Object.fromEntries(sorted), undefined, 2)}\n`);
+}
+
+/** Without its kernel in the cache, the build of the 32-bit image takes longer than any stage. */
+export function has32BitKernel(env: Readonly<Record<string, string | undefined>>): boolean {
+  return existsSync(path.join(cacheFolder(env), 'steps/linux-i586.json'));
 }

@@ -1,14 +1,11 @@
 // Runs the stages of any tier, times them and reports the result.
-import { existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import path from 'node:path';
 import { systemClock } from '#runtime/base/clock.ts';
 import { EXIT, PlumpError } from '#runtime/base/errors.ts';
 import type { Io } from '#runtime/cli/verb.ts';
-import { cacheFolder } from '../cache/cache-folder.ts';
 import { buildCurrentImage } from '../host/build-current-image.ts';
 import type { StageTime, TestOutcome, TestReport } from '../progress/test-report.ts';
-import { costOf, writeCosts } from './costs.ts';
+import { costOf, has32BitKernel, writeCosts } from './costs.ts';
 import { idleMeter } from './idle-cpus.ts';
 import { KINDS, type Stage } from './kinds.ts';
 import { runQueue } from './queue.ts';
@@ -52,7 +49,7 @@ export async function runStages(stages: readonly Stage[], run: TestRun): Promise
 }
 
 function secondsFor32BitImage({ env }: Io): number {
-  return I586_BUILD_SECONDS[existsSync(path.join(cacheFolder(env), 'steps/linux-i586.json')) ? 'later' : 'first'];
+  return I586_BUILD_SECONDS[has32BitKernel(env) ? 'later' : 'first'];
 }
 
 class StageRunner implements AsyncDisposable {

@@ -11,8 +11,8 @@ const HEAD_CLUSTER = 'cluster/everyday';
 /** Without root, the cluster with a head runs these tests too. */
 const NATIVE_CLUSTER = 'cluster/native-jobs';
 
-/** They measure speed or balance, or look for the traces of any lab on this machine. */
-const RUN_ALONE = new Set(['integration/speed', 'spread', 'native']);
+/** They measure speed or balance, keep all CPUs busy, or look for the traces of any lab on this machine. */
+const RUN_ALONE = new Set(['integration/speed', 'spread', 'mfs', 'membership', 'native']);
 
 const suiteOfKind = (kind: Kind): Suite => ({ kind, globs: [`test/${kind}/**/*.test.ts`] });
 const suiteOfFile = (kind: Kind, name: string): Suite => ({ kind, globs: [`test/${name}.test.ts`] });
@@ -58,7 +58,9 @@ function filesOf(root: string, kind: Kind): string[] {
 
 /** The named stages, or all of them. A directory stands for its files. @throws PlumpError PLUMP_USAGE */
 export function chooseStages(stages: readonly Stage[], names: readonly string[]): readonly Stage[] {
-  const matches = (stage: Stage, name: string) => `${stage.name}/`.startsWith(`${name}/`);
+  const isExact = (name: string) => stages.some((stage) => stage.name === name);
+  const matches = (stage: Stage, name: string) =>
+    isExact(name) ? stage.name === name : stage.name.startsWith(name.replace(/\/?$/, '/'));
   const unknown = names.find((name) => !stages.some((stage) => matches(stage, name)));
   if (unknown !== undefined)
     throw new PlumpError('PLUMP_USAGE', `'test all' has no stage '${unknown}'`, { hint: 'plumpos test all --list' });

@@ -37,10 +37,8 @@ test.serial(
   },
 );
 
-test.serial(
-  'memory, semaphores, queues, files, locks, sockets, timers and child processes migrate with a job',
-  // For root, the native cluster makes the whole round trip.
-  (t) => expectKindsAfterMoves(t, lab, CAN_RUN_NATIVE ? ['n1', 'n2'] : ['home', 'n1', 'n2', 'home']),
+test.serial('memory, semaphores, queues, files, locks, sockets, timers and child processes migrate with a job', (t) =>
+  expectKindsAfterMoves(t, lab, ['home', 'n1', 'n2', 'home']),
 );
 
 test.serial('the threads of a job lose no change while it migrates to and from a node with two CPUs', async (t) => {

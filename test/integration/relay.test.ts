@@ -24,6 +24,7 @@ const closed = (socket: Socket) => new Promise((done) => socket.once('close', do
 /** Two members' relays on one overlay, which is simulated by a network namespace with both addresses. */
 const members = ['fd00::1', 'fd00::2'].map((address, i) => ({ address, run: path.join(directory, `member${i + 1}`) }));
 const [home, host] = members as [(typeof members)[0], (typeof members)[0]];
+const relayPids: unknown[] = [];
 const stop: (() => unknown)[] = [];
 
 test.before(async () => {
@@ -40,6 +41,7 @@ test.before(async () => {
     const relay = spawn('unshare', ['--mount', 'sh', '-c', enter, run, path.join(programs, 'relay')], {
       stdio: 'inherit',
     });
+    relayPids.push(relay.pid);
     stop.push(() => relay.kill('SIGKILL'));
   }
   for (const { run } of members) while (!existsSync(path.join(run, 'relay.sock'))) await pause(10);
@@ -154,16 +156,9 @@ test.serial('a stalled reader blocks the writer, and a close command ends all co
   control.write(`close ${ID}\n`);
   t.is(`${await buffer(control)}`, 'ok\n');
   await over;
-  const sizes = execFileSync('pgrep', ['-x', 'relay'], { encoding: 'utf8' })
-    .trim()
-    .split('\n')
-    .map((pid) => {
-      try {
-        return Number(/^VmRSS:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
-      } catch {
-        return 0;
-      }
-    });
+  const sizes = relayPids.map((pid) =>
+    Number(/^VmRSS:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]),
+  );
   t.true(Math.max(...sizes) < 1024 + SANITIZER_KB, `${sizes}`);
 });
 

@@ -117,10 +117,10 @@ test.serial('lab exec forwards stdin, stdout, stderr and the exit status', async
   t.deepEqual(await lab.run(words), { status: 7, stdout: 'out\n', stderr: 'err\n' });
   t.is((await lab.run(['exec', 'n1', '--', 'sh', '-c', 'kill -9 $$'])).status, 137);
   t.is((await lab.run(['exec', 'n1', 'no-such-program'])).status, 127);
-  const late = await lab.run(['exec', '--timeout', '2', 'n1', '--', 'sleep', '4321']);
+  const late = await lab.run(['exec', '--timeout', '2', 'n1', '--', 'sleep', '4322']);
   t.is(late.status, 75);
   t.regex(late.stderr, /did not end within 2 s, and was killed \(PLUMP_TIMEOUT\)/);
-  t.is(await lab.on('n1', 'sh', '-c', "ps | grep -c '[s]leep 4321' || true"), '0');
+  t.is(await lab.on('n1', 'sh', '-c', "ps | grep -c '[s]leep 4322' || true"), '0');
   const shell = "stty rows 33 cols 99; ./plumpos lab exec -t head -- su - alice -c 'tty; sleep 1; stty size; id -un'";
   const typed = await execa('script', ['-qefc', shell, '/dev/null'], { cwd: root, env: { PLUMPOS_LAB: lab.folder } });
   t.deepEqual(typed.stdout.trimEnd().split(/\r*\n/), ['/dev/pts/0', '33 99', 'alice']);

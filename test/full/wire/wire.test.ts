@@ -36,6 +36,20 @@ test.serial("a node whose clock is hours off adopts the head's time soon after i
   t.deepEqual(await lab.until(living, (states) => states.length === all.length), alive(...all));
 });
 
+// This also gives the last test the traffic of a partition, a departure and a job of a node.
+test.serial('a node returns from a cut and from its power button, and runs a job on the head', async (t) => {
+  await lab.ok('cut', 'n1');
+  await lab.settle('head', ['head alive', 'n1 dead']);
+  await lab.ok('mend');
+  await lab.settle('head', alive(...all));
+  await lab.ok('off', 'n1');
+  t.true((await lab.states('head')).includes('n1 left'));
+  await lab.ok('start', 'n1');
+  await lab.on('head', 'plumpos', 'ctl', 'noblock');
+  const run = () => lab.as('n1', 'plump', 'plumpos run --on head hostname');
+  t.like(await lab.poll(run, ({ status }) => status === 0), { stdout: 'n1\n' });
+});
+
 test.serial('two clusters on the same network do not see each other', async (t) => {
   const append = `plumpos.join=${encodeJoinCode(otherSecret)}`;
   const [n2] = JSON.parse(await lab.ok('add', '1', '--append', append, '--json')) as { name: string }[];

@@ -30,7 +30,8 @@ async function runCi(t: ExecutionContext, shell: string, failing = '') {
   return { exitCode, ran: readFileSync(path.join(cwd, 'ran'), 'utf8').trim().split('\n') };
 }
 
-const orderFor = (files: string[], commit = 'a') => ciStages(root, { files, commit }).map(({ name }) => name);
+const orderFor = (files: string[], commit = 'a', isI586Cached = false) =>
+  ciStages(root, { files, commit, isI586Cached }).map(({ name }) => name);
 
 test("CI runs the README's commands as a user, and gives its queue the time until minute 70", async (t) => {
   for (const shell of ['sh', 'bash']) t.deepEqual(await runCi(t, shell), { exitCode: 0, ran: CALLS });
@@ -56,4 +57,8 @@ test('CI runs the other parts after test all, owners first, and then in an order
   t.true(FULL_PARTS.every(({ name }) => order.filter((each) => each === name).length === 1));
   t.deepEqual(orderFor(files), order);
   t.notDeepEqual(orderFor(files, 'b'), order);
+});
+
+test('CI runs a 586 after the owners of the change, if its kernel is in the cache', (t) => {
+  t.deepEqual(orderFor(['node-runtime/web/a.ts'], 'a', true).slice(2, 4), ['web', 'i586']);
 });
