@@ -45,6 +45,7 @@ test.serial('a node returns from a cut and from its power button, and runs a job
   await lab.ok('off', 'n1');
   t.true((await lab.states('head')).includes('n1 left'));
   await lab.ok('start', 'n1');
+  await lab.on('head', 'plumpos', 'ctl', 'noblock');
   const run = () => lab.as('n1', 'plump', 'plumpos run --on head hostname');
   t.like(await lab.poll(run, ({ status }) => status === 0), { stdout: 'n1\n' });
 });
