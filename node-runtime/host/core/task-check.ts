@@ -1,6 +1,7 @@
 // Compares the restored tasks and mounts of a job, as the kernel reports them, with what the job is allowed to have.
-import type { DumpRecord } from '../../model/guest.ts';
-import type { JobSpec } from '../../model/job-spec.ts';
+import { textOf } from '../../base/byte-text.ts';
+import type { DumpRecord, HeldFile } from '../../model/guest.ts';
+import { isSameInode, type JobSpec } from '../../model/job-spec.ts';
 import type { TaskStatus } from '../../model/task.ts';
 
 /** A restored task, as the kernel shows it. */
@@ -78,6 +79,21 @@ export function checkThreads(threads: readonly RestoredThread[], { user }: JobSp
   return threads.flatMap((thread) =>
     credentialProblems(thread, user).map((problem) => `thread ${thread.pid} ${problem}`),
   );
+}
+
+/**
+ * CRIU opens files by name, and home may have given a name to another file since the dump. If that happened before the
+ * source listed the job's files, the list lacks the name, and the task's file counts as deleted.
+ */
+export function replacedFiles({ files, tasks }: DumpRecord, restored: readonly HeldFile[]): string[] {
+  if (files === undefined) return [];
+  const inodes = new Map(files.map(({ path, inode }) => [path, inode]));
+  const held = new Set(tasks.flatMap((task) => task.files));
+  const isOther = ({ path, inode }: HeldFile) =>
+    inodes.has(path)
+      ? inode !== undefined && !isSameInode(inodes.get(path) ?? inode, inode)
+      : held.has(`${path} (deleted)`);
+  return restored.filter(isOther).map(({ path }) => `${textOf(path)} was replaced by another file`);
 }
 
 function privilegeProblems(task: RestoredTask, { spec: { user } }: Expected): string[] {

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { isHomeFile } from '../../job/core/home-mounts.ts';
 import { parseMappings } from '../../linux/mappings.ts';
 import { readBytes, readText } from '../../linux/read-text.ts';
-import { readDescriptors } from '../../linux/task-facts.ts';
+import { readDescriptors, readHeldPaths } from '../../linux/task-facts.ts';
 import type { HeldFile } from '../../model/guest.ts';
 import type { JobSpec } from '../../model/job-spec.ts';
 import { inodeOf, isSharedWritable, linkOf } from '../../model/mapping.ts';
@@ -31,8 +31,17 @@ export function readHeldFiles(tasks: readonly Task[], spec: Spec): HeldFile[] {
   return linkedFiles(tasks, spec).map((file) => heldFile(file, file.inode));
 }
 
-/** For any job. On some file systems of a home, /proc shows other inode numbers than stat(2) and homefs do. */
-export async function identifyHeldFiles(tasks: readonly Task[], spec: Spec): Promise<HeldFile[]> {
+/**
+ * Lists home's files that any job holds, and all paths of each task. The paths are read last: a file that is missing
+ * from `files` because it has just been replaced must appear in them as deleted, or the target accepts its replacement.
+ */
+export async function listHeld(tasks: readonly Task[], spec: Spec): Promise<{ files: HeldFile[]; paths: string[][] }> {
+  const files = await identifyHeldFiles(tasks, spec);
+  return { files, paths: tasks.map(({ hostPid }) => readHeldPaths(hostPid)) };
+}
+
+/** On some file systems of a home, /proc shows other inode numbers than stat(2) and homefs do. */
+async function identifyHeldFiles(tasks: readonly Task[], spec: Spec): Promise<HeldFile[]> {
   if (spec.files !== undefined) return readHeldFiles(tasks, spec);
   const files = linkedFiles(tasks, spec).map(async (file) => {
     const state = await stat(file.link, { bigint: true }).catch(() => undefined);

@@ -16,7 +16,6 @@ import { mountImageTmpfs, removeMounts } from '../linux/guest-dev.ts';
 import { hugeZeroPages } from '../linux/page-flags.ts';
 import { nameSharedFiles } from '../linux/shared-files.ts';
 import { findWalks } from '../linux/unfinished-work.ts';
-import { readHeldPaths } from '../../linux/task-facts.ts';
 import { displayable } from '../tasks/displayable.ts';
 import { baseAfterDump } from './checkpoint-base.ts';
 import { dumpCommand, type DumpRun, runDump, streamedFile } from './dump-memory.ts';
@@ -24,7 +23,7 @@ import { flushGuest } from '../files/flush-guest.ts';
 import type { Guest } from '../guest.ts';
 import type { CompleteDump } from '../guest-hook.ts';
 import { GUEST_HOOKS } from '../hooks.ts';
-import { identifyHeldFiles } from '../linux/held-files.ts';
+import { listHeld } from '../linux/held-files.ts';
 import { mapTasks } from '../tasks/map-tasks.ts';
 import { releaseTasks } from './release-tasks.ts';
 import { withMovedPages } from './precopy-layout.ts';
@@ -163,17 +162,18 @@ async function restopWithSigstop(guest: Guest, isChosen: (task: TaskStatus) => b
 async function recordOf(guest: Guest, memoryBytes: number): Promise<DumpRecord> {
   const tasks = tasksOf(guest);
   const { stopped } = guest.record;
+  const { files, paths } = await listHeld(tasks, guest.spec);
   return {
     quiet: { stopped: insideStopped(guest), locks: [] },
     bytes: imageFiles(guest).reduce((sum, file) => sum + file.size, memoryBytes),
     frozenMs: readFrozenMs(guest.paths.images),
-    tasks: tasks.map((task) => ({
+    tasks: tasks.map((task, index) => ({
       pid: task.pid,
       name: task.name,
       stopped: isStopped(task) && stopped.includes(task.hostPid),
-      files: readHeldPaths(task.hostPid),
+      files: paths[index] ?? [],
     })),
-    files: await identifyHeldFiles(tasks, guest.spec),
+    files,
   };
 }
 

@@ -1,13 +1,12 @@
 // The target's checks in the `restore` step: first the untrusted images, then the restored but still stopped tasks.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { textOf } from '../../base/byte-text.ts';
 import { PlumpError } from '../../base/errors.ts';
 import { checkImages, checkNamespaces } from '../core/image-check.ts';
 import { externalMountKeys, isCoveredInTrial, type JobMount, launchMounts } from '../core/job-mounts.ts';
 import { mayBeRealTime } from '../../job/core/job-limits.ts';
-import { checkRestored, checkThreads, type Expected } from '../core/task-check.ts';
-import type { DumpRecord, HeldFile } from '../../model/guest.ts';
-import { HOMEFS_TYPE, isSameInode, type JobSpec } from '../../model/job-spec.ts';
+import { checkRestored, checkThreads, type Expected, replacedFiles } from '../core/task-check.ts';
+import type { DumpRecord } from '../../model/guest.ts';
+import { HOMEFS_TYPE, type JobSpec } from '../../model/job-spec.ts';
 import { MFS } from '../../model/mfs.ts';
 import { mountsIn, namespacesIn, rightsIn, rootNamespacesIn } from '../../criu/wire/decoded.ts';
 import { isRealTime, readLimits } from '../../job/linux/process-limits.ts';
@@ -59,21 +58,6 @@ export async function checkGuest(guest: Guest, spec: JobSpec, dump: DumpRecord):
       'PLUMP_REFUSED',
       `the restored job differs from the dumped one: ${problems.slice(0, MAX_PROBLEMS_SHOWN).join('; ')}`,
     );
-}
-
-/**
- * CRIU opens files by name, and home may have given a name to another file since the dump. If that happened before the
- * source listed the job's files, the list lacks the name, and the task's file counts as deleted.
- */
-function replacedFiles({ files, tasks }: DumpRecord, restored: readonly HeldFile[]): string[] {
-  if (files === undefined) return [];
-  const inodes = new Map(files.map(({ path, inode }) => [path, inode]));
-  const held = new Set(tasks.flatMap((task) => task.files));
-  const isOther = ({ path, inode }: HeldFile) =>
-    inodes.has(path)
-      ? inode !== undefined && !isSameInode(inodes.get(path) ?? inode, inode)
-      : held.has(`${path} (deleted)`);
-  return restored.filter(isOther).map(({ path }) => `${textOf(path)} was replaced by another file`);
 }
 
 /** The mounts that a job has on any host. A mask is optional if this machine's /proc lacks the file. */
