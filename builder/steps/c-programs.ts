@@ -4,29 +4,29 @@ import { requestKeyOf, RUN_OPTIONS, type RunOption } from '#runtime/cli/run-opti
 import { C_CONSTANTS } from '#runtime/model/c-constants.ts';
 import { hashFolder } from '../cache/hash-files.ts';
 
-/** The sources of a program are in FEATURE/native/NAME. A name that ends in .so is a shared library. */
-const FEATURE_OF = {
-  calibrate: 'node-runtime/balance',
-  capture: 'node-runtime/capture',
-  'criu-probe': 'node-runtime/criu',
-  'dump-pipes.so': 'node-runtime/criu',
-  freeze: 'node-runtime/host',
-  guard: 'node-runtime/host',
-  homefs: 'node-runtime/home-services',
-  'lab-agent': 'builder/lab',
-  'lab-criu.so': 'builder/lab',
-  'lab-tunnel': 'builder/lab',
-  'log-gate': 'node-runtime/submissions',
-  mfs: 'node-runtime/mfs',
-  plumpos: 'node-runtime/home',
-  relay: 'node-runtime/job',
-  'restore-tty.so': 'node-runtime/criu',
-  shim: 'node-runtime/host',
-  'stress-load': 'node-runtime/commands/stress',
+/** A program has all sources in and below its directory. A name that ends in .so is a shared library. */
+const DIRECTORY_OF = {
+  calibrate: 'node-runtime/balance/native/calibrate',
+  capture: 'node-runtime/capture/native/capture',
+  'criu-probe': 'node-runtime/criu/native/criu-probe',
+  'dump-pipes.so': 'node-runtime/criu/native/dump-pipes.so',
+  freeze: 'node-runtime/host/native/freeze',
+  guard: 'node-runtime/host/native/guard',
+  homefs: 'node-runtime/jobs/homefs',
+  'lab-agent': 'builder/lab/native/lab-agent',
+  'lab-criu.so': 'builder/lab/native/lab-criu.so',
+  'lab-tunnel': 'builder/lab/native/lab-tunnel',
+  'log-gate': 'node-runtime/submissions/native/log-gate',
+  mfs: 'node-runtime/mfs/native/mfs',
+  plumpos: 'node-runtime/home/native/plumpos',
+  relay: 'node-runtime/job/native/relay',
+  'restore-tty.so': 'node-runtime/criu/native/restore-tty.so',
+  shim: 'node-runtime/host/native/shim',
+  'stress-load': 'node-runtime/commands/stress/native/stress-load',
 } as const;
 
-export type CProgram = keyof typeof FEATURE_OF;
-export const C_PROGRAMS = Object.keys(FEATURE_OF) as readonly CProgram[];
+export type CProgram = keyof typeof DIRECTORY_OF;
+export const C_PROGRAMS = Object.keys(DIRECTORY_OF) as readonly CProgram[];
 /** Only the native lab uses these, and brings them along. */
 const NATIVE_LAB_PROGRAMS: readonly CProgram[] = ['lab-criu.so', 'lab-tunnel'];
 /** The programs of a node. */
@@ -56,12 +56,12 @@ export function isLibrary(name: CProgram): boolean {
 /** The program's C files, relative to the checkout `root`. */
 export function sourcesOf(root: string, name: CProgram): string[] {
   const shared = [...(isLibrary(name) ? [] : [SHARED]), ...(TRACERS.includes(name) ? [`${SHARED}/tracing`] : [])];
-  const patterns = [`${FEATURE_OF[name]}/native/${name}`, ...shared].map((directory) => `${directory}/*.c`);
+  const patterns = [`${DIRECTORY_OF[name]}/**/*.c`, ...shared.map((directory) => `${directory}/*.c`)];
   return globSync(patterns, { cwd: root }).toSorted();
 }
 
 /** What a cache key needs to notice any change of the programs. */
 export async function cInputs(root: string): Promise<readonly string[]> {
-  const directories = [SHARED, ...C_PROGRAMS.map((name) => `${FEATURE_OF[name]}/native/${name}`)];
+  const directories = [SHARED, ...Object.values(DIRECTORY_OF)];
   return [await hashFolder(root, `{${directories.join(',')}}/**/*.{c,h}`), ...PREPROCESSOR_FLAGS];
 }

@@ -82,6 +82,7 @@ export const OWNERS: Readonly<Record<string, readonly [string] | readonly [strin
   'node-runtime/host/source/precopy': ['precopy'],
   'node-runtime/hpc/': ['hpc'],
   'node-runtime/job/': ['guests', 'isolation'],
+  'node-runtime/jobs/homefs/': ['at-home', 'homes'],
   'node-runtime/linux/': ['guests'],
   'node-runtime/linux/cgroup-memory': ['memory'],
   'node-runtime/membership/': ['room', 'membership'],

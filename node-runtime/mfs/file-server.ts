@@ -121,7 +121,7 @@ function hasCode(error: unknown, code: ErrorCode): boolean {
   return error instanceof PlumpError && error.code === code;
 }
 
-/** A reply of homefs with an error and nothing else (home-services/native/homefs/protocol.h). */
+/** A reply of homefs with an error and nothing else (jobs/homefs/protocol.h). */
 function denial(): Buffer {
   const [frameBytes, headerBytes, replyType] = [32, 16, 2];
   const frame = Buffer.alloc(frameBytes + headerBytes);

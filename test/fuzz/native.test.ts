@@ -13,7 +13,7 @@ const SECONDS_PER_TARGET = 5;
 const SOURCES = [
   'test/fixtures/fuzz/*.c',
   'node-runtime/native/*.c',
-  'node-runtime/home-services/native/homefs/!(main).c',
+  'node-runtime/jobs/homefs/**/!(main).c',
   'node-runtime/job/native/relay/route.c',
   'node-runtime/host/native/shim/{spec,tasks,inject}.c',
   'node-runtime/home/native/plumpos/!(main).c',

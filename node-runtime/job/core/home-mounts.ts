@@ -19,7 +19,7 @@ export interface SeenMount {
 export const JOB_PRIVATE_MOUNTS = ['/proc', '/sys', '/dev'];
 /** The runtime state of the machine. A job sees home's only while it is at home. */
 const RUNTIME_DIRECTORY = '/run';
-/** The server has the same two lists (home-services/native/homefs/volumes.c). */
+/** The server has the same two lists (jobs/homefs/server/volumes.c). */
 const LOCAL_TYPE =
   /^(?:ext[234]|xfs|btrfs|bcachefs|f2fs|jfs|reiserfs|zfs|tmpfs|overlay|vfat|exfat|ntfs3|squashfs|erofs|iso9660|udf)$/;
 const REMOTE_TYPE = /^(?:nfs4?|cifs|smb3|ceph|9p|virtiofs|ecryptfs|fuse(?:blk)?(?:\..*)?)$/;

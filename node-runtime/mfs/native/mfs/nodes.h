@@ -4,7 +4,7 @@
 
 #include <limits.h>
 
-#include "home-services/native/homefs/protocol.h"
+#include "jobs/homefs/protocol.h"
 #include "native/share-calls.h"
 
 /* The kinds from NODE_MEMBER on are forwarded to a member. */

@@ -43,7 +43,7 @@ test('any command that fails ends the run of CI', async (t) => {
 });
 
 test('a change to the host, CRIU, capture or homefs gets a virtual cluster with a head, and no other does', (t) => {
-  for (const directory of ['host', 'criu', 'capture', 'home-services/native/homefs'])
+  for (const directory of ['host', 'criu', 'capture', 'jobs/homefs'])
     t.deepEqual(orderFor([`node-runtime/${directory}/a.c`]).slice(0, 3), ['lint', 'unit', 'cluster/everyday']);
   t.deepEqual(orderFor(['node-runtime/web/a.ts']).slice(0, 3), ['lint', 'unit', 'web']);
 });

@@ -1,0 +1,225 @@
+/*
+ * Applies the server's frames to the host's kernel. An invalidation can wait for a task that holds a directory or a
+ * page, so threads apply them while the event loop goes on answering. Each node has one lane for itself and one for its
+ * names.
+ */
+#define _GNU_SOURCE
+#include "lanes.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../list.h"
+#include "../process.h"
+#include "kernel.h"
+#include "native/clock.h"
+#include "own-calls.h"
+
+enum { MAX_QUEUED_BYTES = 128 << 20, BUCKETS = 1024, RETRY_MS = 10, MAX_RETRY_MS = 5120 };
+/* A writer uses /dev/fuse, and a caller makes system calls on the mounts. */
+enum { WRITERS, CALLERS, POOL_COUNT };
+
+struct step {
+	/* `by_state` is for a pool's list or for `missed`. Only the last step of a lane is in `by_lane`. */
+	struct list by_age, by_state, by_lane;
+	struct step *next;
+	uint32_t lane;
+	long delay_ms;
+	long long retry_at;
+	struct frame frame;
+	char payload[];
+};
+
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static struct pool {
+	pthread_cond_t has_work;
+	struct list ready;
+	unsigned threads, idle;
+} pools[POOL_COUNT] = { { .has_work = PTHREAD_COND_INITIALIZER }, { .has_work = PTHREAD_COND_INITIALIZER } };
+static struct list unfinished, missed, lane_ends[BUCKETS];
+static size_t queued_bytes;
+static uint32_t last_serial;
+
+static uint32_t lane_of(const struct frame *frame)
+{
+	return 2 * frame->node + (frame->type == FRAME_INVALIDATE_NAME || frame->type == FRAME_FOLLOW);
+}
+
+static int is_barrier(const struct frame *frame)
+{
+	return frame->type == FRAME_REPLY && (frame->flags & FLAG_BARRIER);
+}
+
+static struct step *end_of(uint32_t lane)
+{
+	LIST_EACH (link, &lane_ends[lane % BUCKETS])
+		if (LIST_ITEM(link, struct step, by_lane)->lane == lane)
+			return LIST_ITEM(link, struct step, by_lane);
+	return NULL;
+}
+
+static struct step *oldest(void)
+{
+	return list_is_empty(&unfinished) ? NULL : LIST_ITEM(unfinished.previous, struct step, by_age);
+}
+
+static void make_ready(struct step *step)
+{
+	struct pool *pool = &pools[step->frame.type == FRAME_RESIZE || step->frame.type == FRAME_FOLLOW];
+	list_add(&pool->ready, &step->by_state);
+	pthread_cond_signal(&pool->has_work);
+}
+
+static void enqueue(struct step *step)
+{
+	struct step *end = end_of(step->lane);
+	list_remove(&step->by_state);
+	list_add(&unfinished, &step->by_age);
+	step->next = NULL;
+	step->frame.serial = last_serial;
+	if (is_barrier(&step->frame))
+		return oldest() == step ? make_ready(step) : (void)0;
+	list_add(&lane_ends[step->lane % BUCKETS], &step->by_lane);
+	if (end == NULL)
+		return make_ready(step);
+	list_remove(&end->by_lane);
+	end->next = step;
+}
+
+/* The kernel does not know a node until the task that has looked it up runs again, so the invalidation is repeated. */
+static void finish(struct step *step, int is_missed)
+{
+	int was_oldest = unfinished.previous == &step->by_age;
+	list_remove(&step->by_age);
+	list_remove(&step->by_lane);
+	if (step->next != NULL)
+		make_ready(step->next);
+	if (was_oldest && oldest() != NULL && is_barrier(&oldest()->frame))
+		make_ready(oldest());
+	step->delay_ms = step->delay_ms == 0 ? RETRY_MS : 2 * step->delay_ms;
+	if (is_missed && step->delay_ms <= MAX_RETRY_MS) {
+		step->retry_at = monotonic_ms() + step->delay_ms;
+		return list_add(&missed, &step->by_state);
+	}
+	queued_bytes -= sizeof *step + step->frame.length;
+	free(step);
+}
+
+static void *run_writer(void *unused), *run_caller(void *unused);
+
+/* A pool keeps one idle thread, so that a step which blocks delays no other lane. */
+static struct step *take(int kind)
+{
+	struct pool *pool = &pools[kind];
+	for (pool->idle++; list_is_empty(&pool->ready);)
+		pthread_cond_wait(&pool->has_work, &mutex);
+	struct step *step = LIST_ITEM(pool->ready.previous, struct step, by_state);
+	list_remove(&step->by_state);
+	if (--pool->idle == 0 && pool->threads < MAX_CALLERS) {
+		pool->threads++;
+		start_thread(kind == WRITERS ? run_writer : run_caller);
+	}
+	return step;
+}
+
+static void work(int kind)
+{
+	pthread_mutex_lock(&mutex);
+	for (;;) {
+		struct step *step = take(kind);
+		int is_missed = 0;
+		pthread_mutex_unlock(&mutex);
+		if (kind == CALLERS)
+			own_calls_make(&step->frame, step->payload);
+		else if (kernel_write(&step->frame, step->payload) < 0)
+			is_missed = errno == ENOENT && step->frame.type == FRAME_INVALIDATE;
+		pthread_mutex_lock(&mutex);
+		finish(step, is_missed);
+	}
+}
+
+static void *run_writer(void *unused)
+{
+	work(WRITERS);
+	return unused;
+}
+
+static void *run_caller(void *unused)
+{
+	own_calls_enter();
+	work(CALLERS);
+	return unused;
+}
+
+void lanes_start(void)
+{
+	pools[WRITERS].threads = pools[CALLERS].threads = 1;
+	start_thread(run_writer);
+	start_thread(run_caller);
+}
+
+static int can_skip_lane(const struct frame *frame)
+{
+	if (frame->type != FRAME_REPLY)
+		return 0;
+	if (!is_barrier(frame))
+		return !(frame->flags & FLAG_ORDERED) || end_of(lane_of(frame)) == NULL;
+	LIST_EACH (link, &missed)
+		enqueue(LIST_ITEM(link, struct step, by_state));
+	return oldest() == NULL;
+}
+
+void lanes_deliver(const struct frame *frame, const void *payload)
+{
+	pthread_mutex_lock(&mutex);
+	if (is_later(frame->serial, last_serial))
+		last_serial = frame->serial;
+	int is_direct = can_skip_lane(frame);
+	if (!is_direct) {
+		struct step *step = allocate(sizeof *step + frame->length);
+		step->frame = *frame;
+		step->lane = lane_of(frame);
+		memcpy(step->payload, payload, frame->length);
+		if ((queued_bytes += sizeof *step + frame->length) > MAX_QUEUED_BYTES)
+			die("home has sent more than %d MB of invalidations at once", MAX_QUEUED_BYTES >> 20);
+		enqueue(step);
+	}
+	pthread_mutex_unlock(&mutex);
+	if (is_direct)
+		kernel_write(frame, payload);
+}
+
+int lanes_is_busy(uint32_t slot)
+{
+	pthread_mutex_lock(&mutex);
+	int is_busy = end_of(2 * slot) != NULL;
+	pthread_mutex_unlock(&mutex);
+	return is_busy;
+}
+
+int lanes_progress(uint32_t *applied)
+{
+	pthread_mutex_lock(&mutex);
+	int is_behind = oldest() != NULL;
+	*applied = is_behind ? oldest()->frame.serial - 1 : last_serial;
+	pthread_mutex_unlock(&mutex);
+	return is_behind;
+}
+
+long lanes_retry(void)
+{
+	static long long next_at;
+	pthread_mutex_lock(&mutex);
+	long long now = list_is_empty(&missed) ? 0 : monotonic_ms();
+	if (now >= next_at) {
+		next_at = now + RETRY_MS;
+		LIST_EACH (link, &missed)
+			if (LIST_ITEM(link, struct step, by_state)->retry_at <= now)
+				enqueue(LIST_ITEM(link, struct step, by_state));
+	}
+	int is_idle = list_is_empty(&missed) && oldest() == NULL;
+	pthread_mutex_unlock(&mutex);
+	return is_idle ? -1 : RETRY_MS;
+}

@@ -1,0 +1,120 @@
+/* The system calls that the client makes on its own mounts, for the updates that FUSE has no notification for. */
+#define _GNU_SOURCE
+#include "own-calls.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "../process.h"
+#include "native/share-calls.h"
+
+/* For close_range(2), which not every C library has. */
+enum { CLOSE_RANGE = 436, UNSHARE_FIRST = 2 };
+/* No file at home has so long a name. */
+enum { ALIAS_LENGTH = 256, MAX_ATTEMPTS = 3 };
+enum purpose { WALKING, RESIZING, DROPPING_ALIAS, RENAMING };
+
+static struct caller {
+	_Atomic uint32_t tid, purpose, slot;
+} callers[MAX_CALLERS];
+static _Atomic unsigned caller_count;
+static _Thread_local struct caller *own;
+
+/* The thread waits for the client itself. If it kept /dev/fuse open, the end of the client would not release it. */
+void own_calls_enter(void)
+{
+	own = &callers[caller_count++];
+	own->tid = (uint32_t)syscall(SYS_gettid);
+	if (own == callers && syscall(CLOSE_RANGE, STDERR_FILENO + 1, ~0U, UNSHARE_FIRST) < 0)
+		die("cannot close the descriptors of a thread: %s", strerror(errno));
+}
+
+/*
+ * The kernel stores a size only from the reply to a change of attributes, or from one that nothing has overtaken.
+ * This chown changes nothing. It reaches the node by an alias, whose lookup own_calls_adapt redirects.
+ */
+static void resize(const struct frame *frame)
+{
+	char path[16 + ALIAS_LENGTH];
+	int is_root = slot_id(frame->node) == FUSE_ROOT_ID;
+	snprintf(path, sizeof path, is_root ? "%u" : "%u/%0*d", frame->volume, ALIAS_LENGTH, (int)(own - callers));
+	own->slot = frame->node;
+	own->purpose = RESIZING;
+	if (lchown(path, (uid_t)-1, (gid_t)-1) < 0 && (errno == EACCES || errno == EPERM || errno == EROFS))
+		die("cannot update the size of a file: %s", strerror(errno));
+	own->purpose = DROPPING_ALIAS;
+	if (!is_root)
+		faccessat(AT_FDCWD, path, F_OK, 0);
+}
+
+/* Home is not trusted, so the path must stay inside the volume. */
+static int open_directory(unsigned volume, const char *path, uint64_t flags)
+{
+	struct open_how how = { .flags = flags | O_DIRECTORY | O_CLOEXEC };
+	char name[16];
+	how.resolve = RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS | RESOLVE_NO_XDEV;
+	snprintf(name, sizeof name, "%u", volume);
+	int root = open(name, O_PATH | O_CLOEXEC), fd = -1;
+	errno = ESTALE;
+	for (int attempt = 0; root >= 0 && fd < 0 && errno == ESTALE && attempt < MAX_ATTEMPTS; attempt++)
+		fd = (int)syscall(SYS_openat2, root, *path == 0 ? "/" : path, &how, sizeof how);
+	close(root);
+	return fd;
+}
+
+static void repeat_rename(unsigned volume, char *from, char *to)
+{
+	char *old_name = strrchr(from, '/'), *new_name = strrchr(to, '/');
+	if (old_name == NULL || new_name == NULL)
+		return;
+	*old_name++ = *new_name++ = 0;
+	int old_parent = open_directory(volume, from, O_PATH), new_parent = open_directory(volume, to, O_PATH);
+	own->purpose = RENAMING;
+	if (old_parent >= 0 && new_parent >= 0)
+		renameat(old_parent, old_name, new_parent, new_name);
+	close(old_parent);
+	close(new_parent);
+}
+
+void own_calls_make(const struct frame *frame, char *payload)
+{
+	own->purpose = WALKING;
+	if (frame->type == FRAME_RESIZE)
+		resize(frame);
+	else if (strlen(payload) + 1 < frame->length)
+		repeat_rename(frame->volume, payload, payload + strlen(payload) + 1);
+	else /* unlike a lookup, an open passes no old name */
+		close(open_directory(frame->volume, payload, O_RDONLY));
+}
+
+static const struct caller *caller_of(const struct fuse_in_header *head)
+{
+	for (unsigned i = 0; head->uid == NOBODY && i < caller_count; i++)
+		if (callers[i].tid == head->pid)
+			return &callers[i];
+	return NULL;
+}
+
+int own_calls_include(const struct fuse_in_header *head)
+{
+	return caller_of(head) != NULL;
+}
+
+int own_calls_adapt(struct fuse_in_header *head)
+{
+	const struct caller *caller = caller_of(head);
+	uint32_t opcode = head->opcode, purpose = caller == NULL ? WALKING : caller->purpose;
+	if (purpose == DROPPING_ALIAS && opcode == FUSE_LOOKUP)
+		return -ENOENT;
+	if (purpose == RESIZING && opcode == FUSE_LOOKUP)
+		head->nodeid = slot_id(caller->slot);
+	if (purpose == RESIZING && (opcode == FUSE_LOOKUP || opcode == FUSE_SETATTR))
+		return FLAG_RESIZING;
+	return purpose == RENAMING ? FLAG_RENAMING : 0;
+}

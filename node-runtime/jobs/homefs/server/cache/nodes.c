@@ -1,0 +1,248 @@
+/* The files that the host's kernel knows. */
+#define _GNU_SOURCE
+#include "nodes.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "../../process.h"
+#include "names.h"
+#include "proofs.h"
+#include "watches.h"
+
+enum { BUCKETS = 1 << 14, MAX_DEPTH = 2048 };
+
+int host_caches;
+struct node *nodes[MAX_NODES];
+unsigned node_count, max_descriptors;
+
+static struct list by_identity[BUCKETS];
+/* The open nodes that can be found again, indexed by `is_precious`. */
+static struct {
+	struct list list;
+	unsigned count, max;
+} closable[2];
+static uint32_t free_slots[MAX_NODES], free_count, next_slot = MAX_VOLUMES + 1;
+
+void nodes_start(int caches)
+{
+	struct rlimit limit;
+	getrlimit(RLIMIT_NOFILE, &limit);
+	max_descriptors = limit.rlim_cur < 65536 ? (unsigned)limit.rlim_cur : 65536;
+	closable[0].max = max_descriptors / 64;
+	closable[1].max = max_descriptors / 8;
+	host_caches = caches;
+}
+
+static struct node *create(uint32_t slot, unsigned volume, int fd, const struct file_state *state)
+{
+	static uint64_t generation;
+	struct node *node = nodes[slot] = allocate(sizeof *node);
+	*node = (struct node){ .slot = slot, .volume = (uint8_t)volume, .fd = fd, .watch = -1 };
+	node->identity = state->identity;
+	node->generation = ++generation;
+	node->host_size = UNKNOWN_SIZE;
+	node->is_precious = S_ISDIR(state->identity.type);
+	node_count++;
+	return node;
+}
+
+void nodes_add_root(unsigned volume, int fd)
+{
+	struct file_state state;
+	if (file_state_at(fd, "", &state) < 0)
+		die("cannot read the attributes of volume %u: %s", volume, strerror(errno));
+	create(volume + 1, volume, fd, &state);
+}
+
+struct node *nodes_after(uint32_t slot)
+{
+	while (++slot < next_slot)
+		if (nodes[slot] != NULL)
+			return nodes[slot];
+	return NULL;
+}
+
+struct node *node_at(unsigned volume, uint64_t id)
+{
+	uint64_t slot = node_slot(volume, id);
+	struct node *node = slot < MAX_NODES ? nodes[slot] : NULL;
+	return node != NULL && node->volume == volume ? node : NULL;
+}
+
+uint64_t node_id(const struct node *node)
+{
+	return slot_id(node->slot);
+}
+
+int node_matches(const struct node *node, const struct file_state *state)
+{
+	const struct identity *own = &node->identity, *other = &state->identity;
+	/* The number of an open file is not reused, and overlayfs changes the time of birth when it copies one up. */
+	return own->device == other->device && own->inode == other->inode && own->type == other->type &&
+	       (node->fd >= 0 || own->birth == other->birth);
+}
+
+static void keep_open(struct node *node)
+{
+	closable[node->closable_kind].count -= node->by_use.next != NULL;
+	list_remove(&node->by_use);
+}
+
+int node_is_closable(const struct node *node)
+{
+	return node->fd >= 0 && node->handle_count == 0 && !node->is_recalled && node_name(node) != NULL;
+}
+
+void node_touch(struct node *node)
+{
+	keep_open(node);
+	if (!node_is_closable(node))
+		return;
+	node->closable_kind = node->is_precious;
+	list_add(&closable[node->closable_kind].list, &node->by_use);
+	closable[node->closable_kind].count++;
+}
+
+static struct node *oldest(int kind)
+{
+	return LIST_ITEM(closable[kind].list.previous, struct node, by_use);
+}
+
+void node_close(struct node *node)
+{
+	struct file_state state;
+	keep_open(node);
+	if (file_state_at(node->fd, "", &state) == 0)
+		node->identity.birth = state.identity.birth;
+	close(node->fd);
+	node->fd = -1;
+}
+
+struct node *nodes_next_to_close(void)
+{
+	int kind = closable[0].count <= closable[0].max;
+	return closable[kind].count <= closable[kind].max ? NULL : oldest(kind);
+}
+
+void nodes_close_all(void)
+{
+	for (int kind = 0; kind < 2; kind++)
+		while (closable[kind].count > 0)
+			node_close(oldest(kind));
+}
+
+static struct node *find(struct list *bucket, unsigned volume, const struct file_state *state)
+{
+	LIST_EACH (link, bucket) {
+		struct node *node = LIST_ITEM(link, struct node, by_identity);
+		if (node->volume == volume && node_matches(node, state))
+			return node;
+	}
+	return NULL;
+}
+
+struct node *node_adopt(struct node *parent, int fd)
+{
+	struct file_state state;
+	int error = file_state_at(fd, "", &state) < 0 ? errno : free_count == 0 && next_slot == MAX_NODES ? ENFILE : 0;
+	if (error != 0) {
+		close(fd);
+		errno = error;
+		return NULL;
+	}
+	struct list *bucket = &by_identity[(state.identity.inode + 31 * state.identity.device) % BUCKETS];
+	struct node *node = find(bucket, parent->volume, &state);
+	if (node == NULL) {
+		node = create(free_count > 0 ? free_slots[--free_count] : next_slot++, parent->volume, fd, &state);
+		list_add(bucket, &node->by_identity);
+	} else if (node->fd < 0) {
+		node->fd = fd;
+	} else {
+		close(fd);
+	}
+	node->lookups++;
+	return node;
+}
+
+void node_detach(struct node *node)
+{
+	list_remove(&node->by_identity);
+}
+
+void node_forget(struct node *node, uint64_t lookups)
+{
+	node->lookups -= lookups < node->lookups ? lookups : node->lookups;
+	if (node->lookups > 0 || node->handle_count > 0 || node->is_recalled || node->slot <= MAX_VOLUMES ||
+	    names_keep_directory(node))
+		return;
+	names_drop_all(node);
+	keep_open(node);
+	list_remove(&node->by_identity);
+	list_remove(&node->by_lease);
+	watches_remove(node);
+	proofs_clear(node);
+	free(node->program);
+	if (node->fd >= 0)
+		close(node->fd);
+	nodes[free_slots[free_count++] = node->slot] = NULL;
+	node_count--;
+	free(node);
+}
+
+void node_hold(struct node *node)
+{
+	node->handle_count++;
+	node_touch(node);
+}
+
+void node_release(struct node *node)
+{
+	node->handle_count--;
+	node_touch(node);
+	node_forget(node, 0);
+}
+
+/* Renames at home can leave the recorded names in a cycle, so the depth is limited. */
+static int reopen(struct node *node, int depth)
+{
+	struct file_state state;
+	if (node->fd >= 0)
+		return node->fd;
+	const struct name *name = node_name(node);
+	errno = ESTALE;
+	int directory = name == NULL || depth == MAX_DEPTH ? -1 : reopen(name->parent, depth + 1);
+	int fd = directory < 0 ? -1 : openat(directory, name->text, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	if (fd >= 0 && file_state_at(fd, "", &state) == 0 && node_matches(node, &state)) {
+		node->fd = fd;
+		node_touch(node);
+		return fd;
+	}
+	if (fd >= 0)
+		close(fd);
+	if (fd >= 0 || errno == ENOENT)
+		errno = ESTALE;
+	return -1;
+}
+
+int node_fd(struct node *node)
+{
+	node_touch(node);
+	return reopen(node, 0);
+}
+
+int node_state(struct node *node, struct file_state *state)
+{
+	return node_fd(node) < 0 ? -1 : file_state_at(node->fd, "", state);
+}
+
+uint64_t node_inode_mask(const struct node *node)
+{
+	uint64_t difference = node->identity.device ^ nodes[node->volume + 1]->identity.device;
+	return difference * 0x9e3779b97f4a7c15ULL >> INODE_BITS << INODE_BITS;
+}

@@ -1,0 +1,208 @@
+/*
+ * Records what the host has of each file, and proves at an open or a lock that this still holds.
+ *
+ * A write through a mapping causes no event, and changes the file's times only if it makes a clean page dirty. So the
+ * proof is a comparison of hashes. It need not be repeated for a quiet file: one that is watched, and whose pages were
+ * clean during the comparison.
+ */
+#define _GNU_SOURCE
+#include "proofs.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "../../process.h"
+#include "../handles.h"
+#include "../volumes.h"
+#include "../workers.h"
+#include "changes.h"
+#include "invalidations.h"
+#include "programs.h"
+
+enum { MAX_EXTENTS = 1 << 20, MAX_FILE_EXTENTS = 1 << 16, MAX_WAITING = 4096 };
+/* A thread takes longer to wake than this much takes to compare. */
+enum { INLINE_BYTES = 128 * 1024 };
+/* After this many comparisons, fetching a large file again would have been cheaper. Locks are more frequent than opens.
+ */
+enum { MAX_COMPARISONS = 32, LARGE_FOR_OPEN = 32 << 20, LARGE_FOR_LOCK = 1 << 20 };
+/* By then the kernel has written a file's pages by itself, so that cleaning them takes no time. */
+enum { WRITTEN_BACK_S = 35 };
+
+struct proof {
+	struct work work;
+	struct list link;
+	struct fuse_open_out out;
+	int length;
+	uint64_t stamp, last_read;
+	unsigned reads_left, count;
+	struct extent *extents;
+};
+
+/* The proofs that wait for earlier reads. */
+static struct list waiting;
+static unsigned extent_count, waiting_count;
+static uint64_t read_count;
+
+int proofs_has_contents(const struct node *node)
+{
+	return node->cached.count > 0 || node->cached.is_unprovable || node->cached.pending_reads > 0;
+}
+
+static void drop_extents(struct cached_contents *cached)
+{
+	extent_count -= cached->capacity;
+	free(cached->extents);
+	cached->extents = NULL;
+	cached->count = cached->capacity = 0;
+}
+
+void proofs_clear(struct node *node)
+{
+	drop_extents(&node->cached);
+	node->cached = (struct cached_contents){ .pending_reads = node->cached.pending_reads };
+}
+
+void proofs_note_write(struct node *node)
+{
+	proofs_clear(node);
+	node->cached.is_unprovable = 1;
+}
+
+/* A directory cannot be mapped, so its stamp is proof enough. */
+void proofs_note_listing(struct node *node)
+{
+	struct file_state state;
+	int is_old = node_state(node, &state) == 0 && is_older((int64_t)state.attributes.ctime, TIMESTAMP_STEP_S);
+	uint64_t stamp = is_old ? stamp_of(&state.attributes) : 0;
+	node->cached.quiet_stamp = !proofs_has_contents(node) || node->cached.quiet_stamp == stamp ? stamp : 0;
+	node->cached.is_unprovable = 1;
+}
+
+static void add_extent(struct cached_contents *cached, const struct extent *extent)
+{
+	if (cached->count == cached->capacity && !cached->is_unprovable) {
+		unsigned more = cached->capacity == 0 ? 1 : cached->capacity;
+		int has_room = cached->capacity < MAX_FILE_EXTENTS && extent_count + more <= MAX_EXTENTS;
+		void *larger = has_room ? realloc(cached->extents, (cached->capacity + more) * sizeof *extent) : NULL;
+		cached->is_unprovable = larger == NULL;
+		if (larger == NULL)
+			return drop_extents(cached);
+		cached->extents = larger;
+		cached->capacity += more;
+		extent_count += more;
+	}
+	if (cached->is_unprovable)
+		return;
+	cached->extents[cached->count++] = *extent;
+	cached->bytes += extent->length;
+}
+
+static void drop_contents(struct node *node)
+{
+	if (!programs_is_retired(node))
+		invalidate_node(node, WITH_CONTENTS);
+}
+
+static int compare(struct work *work)
+{
+	struct proof *proof = (struct proof *)work;
+	unsigned flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+	if (proof->stamp != 0 && sync_file_range(work->fd, 0, 0, flags) < 0)
+		proof->stamp = 0;
+	return extents_match(work->fd, proof->extents, proof->count);
+}
+
+static void conclude(struct work *work, int is_same)
+{
+	struct proof *proof = (struct proof *)work;
+	struct node *node = work->node;
+	changes_read(NULL);
+	if (is_same <= 0)
+		drop_contents(node);
+	else if (node->watch >= 0 && !node->is_outdated && node->stamp == proof->stamp)
+		node->cached.quiet_stamp = proof->stamp;
+	reply(&work->ticket, node, proof->length, &proof->out);
+	free(proof->extents);
+}
+
+static int can_become_quiet(const struct node *node)
+{
+	return node->watch >= 0 && volumes[node->volume].dates_mapped_writes &&
+	       is_older(node->changed_at, WRITTEN_BACK_S);
+}
+
+static void submit(struct proof *proof)
+{
+	struct node *node = proof->work.node;
+	const struct cached_contents *cached = &node->cached;
+	if (cached->pending_reads > 0 || !can_become_quiet(node))
+		proof->stamp = 0;
+	proof->count = cached->count;
+	proof->work.bytes = cached->count * sizeof *cached->extents;
+	proof->extents = allocate(proof->work.bytes + 1);
+	if (cached->count > 0)
+		memcpy(proof->extents, cached->extents, proof->work.bytes);
+	if (cached->is_unprovable)
+		drop_contents(node);
+	workers_add(&proof->work);
+}
+
+uint64_t proofs_begin_read(struct node *node)
+{
+	node->cached.pending_reads++;
+	return ++read_count;
+}
+
+void proofs_end_read(struct node *node, uint64_t number, const struct extent *extent)
+{
+	node->cached.pending_reads--;
+	if (extent != NULL && extent->length > 0)
+		add_extent(&node->cached, extent);
+	LIST_EACH (link, &waiting) {
+		struct proof *proof = LIST_ITEM(link, struct proof, link);
+		if (proof->work.node != node || number > proof->last_read || --proof->reads_left > 0)
+			continue;
+		list_remove(link);
+		waiting_count--;
+		submit(proof);
+		node_release(node);
+	}
+}
+
+static int is_worth_comparing(struct node *node, int is_lock)
+{
+	struct cached_contents *cached = &node->cached;
+	int is_large = cached->bytes > (is_lock ? LARGE_FOR_LOCK : LARGE_FOR_OPEN);
+	return !cached->is_unprovable && !(is_large && cached->comparisons++ >= MAX_COMPARISONS) &&
+	       waiting_count < MAX_WAITING && workers_have_room();
+}
+
+int proofs_check(struct node *node, uint64_t stamp, const struct ticket *ticket, const struct fuse_open_out *out)
+{
+	const struct cached_contents *cached = &node->cached;
+	int length = out == NULL ? 0 : sizeof *out;
+	if (!proofs_has_contents(node) || cached->quiet_stamp == stamp)
+		return length;
+	int fd = is_worth_comparing(node, out == NULL) ? reopen_node(node, O_RDONLY) : -1;
+	if (fd < 0 || (cached->pending_reads == 0 && cached->bytes <= INLINE_BYTES && !can_become_quiet(node))) {
+		if (fd < 0 || !extents_match(fd, cached->extents, cached->count))
+			drop_contents(node);
+		close(fd);
+		return length;
+	}
+	struct proof *proof = allocate(sizeof *proof);
+	*proof = (struct proof){ .length = length, .stamp = stamp, .last_read = read_count };
+	proof->work = (struct work){ .run = compare, .finish = conclude, .ticket = *ticket, .node = node, .fd = fd };
+	proof->out = out == NULL ? proof->out : *out;
+	if ((proof->reads_left = cached->pending_reads) == 0) {
+		submit(proof);
+	} else {
+		node_hold(node);
+		list_add(&waiting, &proof->link);
+		waiting_count++;
+	}
+	return NO_REPLY;
+}

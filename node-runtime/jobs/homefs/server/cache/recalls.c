@@ -1,0 +1,44 @@
+/*
+ * Keeps the descriptor of a system file for as long as the host may have that file open. The server has no handle for
+ * such an open, and could not find the file again after an upgrade has replaced it.
+ */
+#include "recalls.h"
+
+#include "../../wire.h"
+#include "leases.h"
+#include "rest.h"
+
+static unsigned recalled_count;
+
+void recalls_close(struct node *node)
+{
+	if (!node->host_may_open)
+		return node_close(node);
+	struct frame frame = { .type = FRAME_RECALL, .volume = node->volume, .node = node->slot };
+	node->host_may_open = 0;
+	node->rights &= ~RIGHT_SYSTEM;
+	frame.rights = leases_rights(node);
+	/* A resting server has no jobs. A busy one needs its other descriptors for handles. */
+	if (is_resting || recalled_count >= max_descriptors / 4) {
+		frame.flags = FLAG_ANSWERED;
+		node_close(node);
+	} else {
+		node->is_recalled = 1;
+		recalled_count++;
+		node_touch(node);
+	}
+	wire_send(frame, NULL, 0, NULL, 0);
+}
+
+void recalls_finish(struct node *node)
+{
+	if (node == NULL || !node->is_recalled)
+		return;
+	node->is_recalled = 0;
+	recalled_count--;
+	/* The host may have got its right again since the recall. */
+	if (!node->host_may_open && node_is_closable(node))
+		node_close(node);
+	node_touch(node);
+	node_forget(node, 0);
+}

@@ -1,0 +1,16 @@
+/* Hides what lies underneath home's mounts. A volume has no mounts below it, so it would show that. */
+#ifndef HOMEFS_COVERED_H
+#define HOMEFS_COVERED_H
+
+#include "cache/nodes.h"
+
+/* `mount_id` is that of the mount which contains the volume's path. Returns 0 or an errno. */
+int covered_add_volume(unsigned volume, unsigned mount_id, const char *path);
+
+/* Whether a mount lies on the file of this descriptor, which has the name `text`. */
+int covered_test(unsigned volume, int fd, const char *text);
+
+/* Updates the nodes if home's mounts have changed. */
+void covered_review(void);
+
+#endif

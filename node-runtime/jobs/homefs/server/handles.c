@@ -1,0 +1,223 @@
+/* The files and directories that the host has open. */
+#define _GNU_SOURCE
+#include "handles.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cache/changes.h"
+#include "cache/freshness.h"
+#include "cache/paths.h"
+#include "cache/programs.h"
+#include "cache/proofs.h"
+#include "covered.h"
+#include "entries.h"
+#include "protection.h"
+#include "volumes.h"
+
+/* The host's kernel takes care of the other flags. */
+enum { PASSED_FLAGS = O_WRONLY | O_RDWR | O_TRUNC | O_APPEND | O_SYNC | O_NOATIME };
+
+static struct handle handles[MAX_HANDLES];
+static uint16_t free_ids[MAX_HANDLES];
+static unsigned free_count, next_id;
+
+struct handle *handle_of(const struct node *node, uint64_t id)
+{
+	return id < MAX_HANDLES && handles[id].node == node ? &handles[id] : NULL;
+}
+
+struct handle *handles_next_mappable(const struct node *node, struct handle *previous)
+{
+	for (struct handle *each = previous == NULL ? handles : previous + 1; each < handles + next_id; each++)
+		if (each->node == node && each->access == O_RDWR)
+			return each;
+	return NULL;
+}
+
+unsigned handles_count_mappable(uint32_t job)
+{
+	unsigned count = 0;
+	for (unsigned id = 0; id < next_id; id++)
+		count += handles[id].access == O_RDWR && handles[id].job == job;
+	return count;
+}
+
+static int is_full(void)
+{
+	return free_count == 0 && next_id == MAX_HANDLES;
+}
+
+/* The kernel splits a write that goes through its cache, and another member's append could fall between the parts. */
+static struct handle *add_handle(const struct request *request, int fd, uint32_t flags, struct fuse_open_out *out)
+{
+	struct node *node = request->subject;
+	unsigned id = free_count > 0 ? free_ids[--free_count] : next_id++;
+	int access = flags & O_RDWR ? O_RDWR : flags & O_WRONLY ? O_WRONLY : O_RDONLY;
+	handles[id] = (struct handle){ node, fd, access, (flags & O_APPEND) != 0, 0, request->head->gid, 0 };
+	node->opened[access]++;
+	node->is_precious |= node->is_system;
+	node_hold(node);
+	if (access != O_RDONLY)
+		programs_forget(node);
+	*out = (struct fuse_open_out){ .fh = id, .open_flags = flags & O_APPEND ? FOPEN_DIRECT_IO : 0 };
+	return &handles[id];
+}
+
+void handle_close(struct handle *handle)
+{
+	struct node *node = handle->node;
+	close(handle->fd);
+	node->opened[handle->access]--;
+	*handle = (struct handle){ 0 };
+	free_ids[free_count++] = (uint16_t)(handle - handles);
+	changes_read(node);
+	node_release(node);
+}
+
+int reopen_node(struct node *node, int flags)
+{
+	errno = EACCES;
+	if (!(S_ISDIR(node->identity.type) || (S_ISREG(node->identity.type) && !node->is_covered)) || node_fd(node) < 0)
+		return -1;
+	return open(FD_PATH(node->fd), flags | O_LARGEFILE | O_CLOEXEC);
+}
+
+int handle_duplicate(struct node *node, uint64_t id)
+{
+	const struct handle *handle = handle_of(node, id);
+	if (handle != NULL)
+		return fcntl(handle->fd, F_DUPFD_CLOEXEC, 0);
+	node->is_precious = 1;
+	return reopen_node(node, O_RDONLY);
+}
+
+static int open_for_host(struct node *node, uint32_t flags)
+{
+	errno = EACCES;
+	if ((flags & OPEN_FOR_EXEC) && access(FD_PATH(node->fd), X_OK) < 0)
+		return -1;
+	/* The kernel does not pass O_CREAT on, so every open for writing counts as one. */
+	if (host_caches && (flags & (O_WRONLY | O_RDWR | O_TRUNC)) && is_protected(node)) {
+		errno = EACCES;
+		return -1;
+	}
+	int fd = reopen_node(node, (int)flags & PASSED_FLAGS);
+	/* An overlay on the host adds O_NOATIME, which needs ownership. The host has checked a task's own flag. */
+	if (fd < 0 && errno == EPERM && (flags & O_NOATIME))
+		fd = reopen_node(node, (int)flags & PASSED_FLAGS & ~O_NOATIME);
+	return fd;
+}
+
+/* The kernel drops the contents and the size by itself, but another task's write may come before that. */
+static void note_truncation(struct node *node)
+{
+	changes_read(node);
+	proofs_note_write(node);
+	node->reported_size = 0;
+	node->host_size = node->handle_count == 1 ? 0 : UNKNOWN_SIZE;
+}
+
+static int can_cache_listing(struct node *node)
+{
+	struct file_state state;
+	return volumes[node->volume].is_local && node_state(node, &state) == 0 &&
+	       is_older((int64_t)state.attributes.ctime, TIMESTAMP_STEP_S);
+}
+
+int handles_open(struct request *request)
+{
+	uint32_t flags = ((const struct fuse_open_in *)request->body)->flags;
+	struct fuse_open_out *out = request->out;
+	struct node *node = request->node;
+	struct file_state state;
+	if (is_full())
+		return -ENFILE;
+	/* The task's second attempt finds the new program. */
+	if (node->program != NULL && !programs_is_retired(node) && node_state(node, &state) == 0 &&
+	    programs_check(node, &state.attributes)) {
+		paths_note_refusal(request->head->pid);
+		return -ESTALE;
+	}
+	int fd = open_for_host(node, flags);
+	if (fd < 0)
+		return -errno;
+	struct handle *handle = add_handle(request, fd, flags, out);
+	if (flags & O_TRUNC) {
+		note_truncation(node);
+		return sizeof *out;
+	}
+	if (S_ISREG(node->identity.type))
+		programs_note(node, fd);
+	else
+		handle->caches = can_cache_listing(node);
+	out->open_flags |= FOPEN_KEEP_CACHE | (handle->caches ? FOPEN_CACHE_DIR : 0);
+	return freshness_ensure(node, &request->ticket, out, handle->access != O_WRONLY);
+}
+
+static int answer_with_handle(struct request *request, int fd, uint32_t flags)
+{
+	if (fd < 0)
+		return -errno;
+	changes_read(request->node);
+	int length = entries_answer(request, open(FD_PATH(fd), O_PATH | O_CLOEXEC));
+	if (length < 0) {
+		close(fd);
+		return length;
+	}
+	add_handle(request, fd, flags, (void *)((char *)request->out + length));
+	if (request->subject->lookups > 1 && (flags & O_TRUNC))
+		note_truncation(request->subject);
+	return length + (int)sizeof(struct fuse_open_out);
+}
+
+/* Opens a file that someone else has created since the host's lookup. The kernel retries for anything but a file. */
+static int open_existing(const struct request *request, int flags)
+{
+	struct file_state state;
+	int path = openat(request->fd, request->name, O_PATH | O_NOFOLLOW | O_CLOEXEC), fd = -1, error = ESTALE;
+	if (path < 0)
+		return -1;
+	if (file_state_at(path, "", &state) < 0 || !S_ISREG(state.identity.type))
+		paths_note_refusal(request->head->pid);
+	else if (is_protected_in(&state, request->node) || covered_test(request->node->volume, path, request->name))
+		error = EACCES;
+	else if ((fd = open(FD_PATH(path), flags)) < 0)
+		error = errno;
+	close(path);
+	errno = error;
+	return fd;
+}
+
+int handles_create(struct request *request)
+{
+	enum { MAX_ATTEMPTS = 100 };
+	const struct fuse_create_in *in = request->body;
+	int flags = ((int)in->flags & PASSED_FLAGS) | O_LARGEFILE | O_CLOEXEC, fd = -1;
+	if (is_full())
+		return -ENFILE;
+	umask(in->umask);
+	/* Without O_EXCL this could open a FIFO or a device. */
+	for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+		fd = openat(request->fd, request->name, flags | O_CREAT | O_EXCL, in->mode);
+		if (fd >= 0 || errno != EEXIST || (in->flags & O_EXCL))
+			break;
+		if ((fd = open_existing(request, flags)) >= 0 || errno != ENOENT)
+			break;
+	}
+	if (fd >= 0)
+		name_drop(name_find(request->node, request->name));
+	return answer_with_handle(request, fd, in->flags);
+}
+
+int handles_create_unnamed(struct request *request)
+{
+	const struct fuse_create_in *in = request->body;
+	int flags = ((int)in->flags & (PASSED_FLAGS | O_EXCL)) | O_TMPFILE | O_LARGEFILE | O_CLOEXEC;
+	if (is_full())
+		return -ENFILE;
+	umask(in->umask);
+	return answer_with_handle(request, openat(request->fd, ".", flags, in->mode), in->flags);
+}

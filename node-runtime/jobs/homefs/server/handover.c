@@ -1,0 +1,107 @@
+/* Passes a migrating job's locks to the target's server. Both servers then have the same open file description. */
+#define _GNU_SOURCE
+#include "handover.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "../control.h"
+#include "../process.h"
+#include "holders.h"
+#include "ranges.h"
+
+unsigned handover_port;
+
+static void describe(struct holder *holder, const struct fuse_file_lock *range, struct homefs_lock *lock)
+{
+	if (holder->secret == 0)
+		holder->secret = random_id();
+	lock->owner = holder->is_open_file ? HOMEFS_OPEN_FILE : HOMEFS_PROCESS;
+	if (holder->kind == HOLDS_FLOCK)
+		lock->owner = HOMEFS_FLOCK;
+	lock->pid = holder->pid;
+	lock->type = range->type;
+	lock->start = range->start;
+	lock->end = range->end;
+	lock->ticket = (struct homefs_ticket){ .secret = holder->secret, .port = handover_port };
+}
+
+int handover_list(struct node *node, uint64_t handle, struct homefs_lock *lock)
+{
+	uint32_t index = 0;
+	if (holders_have_database(node))
+		return -EBUSY;
+	LIST_EACH (link, &node->lock_holders) {
+		struct holder *holder = LIST_ITEM(link, struct holder, link);
+		LIST_EACH (each, &holder->ranges)
+			if (holder->handle == handle && index++ == lock->index) {
+				describe(holder, &LIST_ITEM(each, struct range, link)->lock, lock);
+				return 0;
+			}
+	}
+	return -ENOENT;
+}
+
+int handover_lend(uint64_t secret)
+{
+	LIST_EACH (link, &all_holders) {
+		struct holder *holder = LIST_ITEM(link, struct holder, by_server);
+		if (secret != 0 && holder->secret == secret) {
+			holder->is_shared = 1;
+			return fcntl(holder->fd, F_DUPFD_CLOEXEC, 0);
+		}
+	}
+	errno = ENOLCK;
+	return -1;
+}
+
+/* A deleted file is restored as a copy, whose locks are new ones. `fd` is -1 then. Returns 0 or an errno. */
+static int borrow(const struct node *node, const struct homefs_ticket *ticket, int *fd)
+{
+	struct control_message message = { .type = CONTROL_BORROW, .secret = ticket->secret };
+	struct file_state state;
+	int error = control_call(FD_PATH((int)ticket->port), &message, fd);
+	if (error != 0)
+		return error;
+	error = file_state_at(*fd, "", &state) < 0 ? errno : 0;
+	if (error != 0 || !node_matches(node, &state)) {
+		close(*fd);
+		*fd = -1;
+	}
+	return error;
+}
+
+int handover_adopt(struct node *node, uint64_t handle, const struct homefs_adoption *adoption)
+{
+	const struct homefs_ticket *ticket = &adoption->ticket;
+	int fd = -1;
+	/* A holder with several ranges is announced before each of them. */
+	LIST_EACH (link, &node->lock_holders)
+		if (ticket->port != 0 && LIST_ITEM(link, struct holder, link)->borrowed_secret == ticket->secret)
+			return 0;
+	int error = ticket->port == 0 ? 0 : borrow(node, ticket, &fd);
+	if (error != 0)
+		return -error;
+	struct holder *holder = holders_expect(node, adoption->is_flock ? HOLDS_FLOCK : HOLDS_RANGES, handle, fd);
+	if (holder == NULL)
+		return -errno;
+	holder->job = adoption->job;
+	holder->borrowed_secret = ticket->secret;
+	holder->is_shared = fd >= 0;
+	return 0;
+}
+
+unsigned handover_count(uint32_t job, int owns)
+{
+	unsigned count = 0;
+	LIST_EACH (link, &all_holders) {
+		struct holder *holder = LIST_ITEM(link, struct holder, by_server);
+		if (holder->job != job)
+			continue;
+		count += !list_is_empty(&holder->ranges) || holder->database_lock != F_UNLCK;
+		if (owns)
+			holder->secret = holder->borrowed_secret = holder->is_shared = 0;
+	}
+	return count;
+}

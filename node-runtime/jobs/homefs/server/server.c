@@ -1,0 +1,128 @@
+/* Gives up root and runs the server's event loop. */
+#define _GNU_SOURCE
+#include "server.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "../control.h"
+#include "../process.h"
+#include "cache/changes.h"
+#include "cache/nodes.h"
+#include "cache/rest.h"
+#include "cache/watches.h"
+#include "dispatch.h"
+#include "handover.h"
+#include "locks.h"
+#include "volumes.h"
+#include "workers.h"
+
+/* Enough for all handles, their locks and the nodes that stay open. */
+enum { MAX_DESCRIPTORS = 4 * MAX_HANDLES };
+enum { POLL_WIRE, POLL_LISTENER, POLL_NEWCOMER, POLL_CHANGES, POLL_BUDGET, POLL_WORKERS, POLL_CONTROL, POLL_COUNT };
+
+static int listen_from(struct sockaddr_in6 address)
+{
+	int fd = socket(AF_INET6, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int));
+	for (handover_port = ntohs(address.sin6_port);; handover_port++) {
+		address.sin6_port = htons((uint16_t)handover_port);
+		if (bind(fd, (struct sockaddr *)&address, sizeof address) == 0 && listen(fd, 4) == 0)
+			return fd;
+		if (errno != EADDRINUSE || handover_port >= LAST_FILE_PORT)
+			die("cannot listen on port %u: %s", handover_port, strerror(errno));
+	}
+}
+
+/* Another member may still be trying the port, which an earlier server had. */
+static void accept_host(int listener, const struct in6_addr *host, struct newcomer *newcomer)
+{
+	struct sockaddr_in6 peer;
+	int fd = accept4(listener, (struct sockaddr *)&peer, &(socklen_t){ sizeof peer }, SOCK_NONBLOCK | SOCK_CLOEXEC);
+	if (fd >= 0 && memcmp(&peer.sin6_addr, host, sizeof *host) != 0) {
+		wire_refuse(fd);
+		close(fd);
+	} else {
+		newcomer_open(newcomer, fd);
+	}
+}
+
+static int obey(const struct control_message *message, int *fd)
+{
+	int given = *fd;
+	*fd = -1;
+	if (message->type == CONTROL_ADD_VOLUME)
+		return volume_add(message->volume, given, message->mount_id, message->path);
+	close(given);
+	if (message->type == CONTROL_REST)
+		return rest_begin();
+	if (message->type == CONTROL_WAKE) {
+		rest_end();
+		return 0;
+	}
+	return (*fd = handover_lend(message->secret)) < 0 ? errno : 0;
+}
+
+void server_raise_limit(void)
+{
+	struct rlimit limit = { MAX_DESCRIPTORS, MAX_DESCRIPTORS };
+	if (setrlimit(RLIMIT_NOFILE, &limit) == 0 || getrlimit(RLIMIT_NOFILE, &limit) < 0)
+		return;
+	limit.rlim_cur = limit.rlim_max;
+	setrlimit(RLIMIT_NOFILE, &limit);
+}
+
+void server_start(int caches)
+{
+	/* The calls that take no O_PATH descriptor then take its number as a path. See FD_PATH. */
+	if (chdir("/proc/self/fd") < 0)
+		die("cannot enter /proc/self/fd: %s", strerror(errno));
+	nodes_start(caches);
+}
+
+void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host, const struct account *account)
+{
+	struct newcomer newcomer = { .fd = -1 };
+	int listener = listen_from(*address);
+	server_raise_limit();
+	become(account, OOM_PROTECTED);
+	server_start(1);
+	watches_start();
+	struct pollfd fds[POLL_COUNT] = {
+		[POLL_LISTENER] = { listener, POLLIN, 0 },
+		[POLL_WORKERS] = { workers_start(), POLLIN, 0 },
+		[POLL_CONTROL] = { control_listen(FD_PATH((int)handover_port), obey), POLLIN, 0 },
+	};
+	announce(handover_port);
+	for (;;) {
+		int timeout_ms = locks_retry();
+		fds[POLL_WIRE] = wire_flush();
+		/* The host may have restarted, and its next client needs a new server. */
+		if (is_resting && fds[POLL_WIRE].fd < 0)
+			die("the idle host is gone");
+		fds[POLL_CHANGES] = (struct pollfd){ watches_fd, POLLIN, 0 };
+		fds[POLL_BUDGET] = (struct pollfd){ watches_budget_fd, POLLIN, 0 };
+		fds[POLL_NEWCOMER] = (struct pollfd){ newcomer.fd, POLLIN, 0 };
+		if (poll(fds, POLL_COUNT, timeout_ms) < 0)
+			continue;
+		if (fds[POLL_CHANGES].revents != 0)
+			changes_read(NULL);
+		if (fds[POLL_BUDGET].revents != 0)
+			watches_review();
+		if (fds[POLL_WORKERS].revents != 0)
+			workers_collect();
+		if (fds[POLL_WIRE].revents & ~POLLOUT)
+			wire_receive(dispatch);
+		if (fds[POLL_CONTROL].revents != 0)
+			control_serve();
+		if (fds[POLL_NEWCOMER].revents != 0 && wire_adopt(&newcomer, 1) < 0)
+			die("the host's client has ended");
+		if (fds[POLL_LISTENER].revents != 0)
+			accept_host(listener, host, &newcomer);
+		changes_trim();
+	}
+}
