@@ -1,6 +1,6 @@
 // Lint rules, including the import rules that keep the features acyclic and every core/ directory pure.
 import { defineConfig, type OxlintOverride } from 'oxlint';
-import * as engine from './node-runtime/engine/api.ts';
+import * as engine from './node-runtime/system/engine/api.ts';
 
 /** The directories of node-runtime that the agent, the tools and the builder may all import. */
 const SHARED = ['base', 'model', 'display', 'cli'];

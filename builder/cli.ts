@@ -1,8 +1,8 @@
 // The entry point of the workstation commands (build, boot, lab and so on).
-import { runProgram } from '#runtime/cli/cli.ts';
-import { MEMBER_VERBS } from '#runtime/cli/other-verbs.ts';
-import { printed, processIo } from '#runtime/cli/process-io.ts';
-import { VERSION } from '#runtime/base/version.ts';
+import { runProgram } from '#runtime/common/cli/cli.ts';
+import { MEMBER_VERBS } from '#runtime/common/cli/other-verbs.ts';
+import { printed, processIo } from '#runtime/common/cli/process-io.ts';
+import { VERSION } from '#runtime/common/base/version.ts';
 import { builderVerbs } from './commands/verbs.ts';
 
 const io = processIo();

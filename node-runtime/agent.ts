@@ -19,16 +19,16 @@ import { startHistory } from './agent/start-history.ts';
 import { startNics } from './agent/start-nics.ts';
 import { watchCondition } from './agent/start-node-power.ts';
 import { startPower } from './agent/start-power.ts';
-import { machineSpeed } from './balance/speed.ts';
-import { Listeners } from './base/listeners.ts';
-import { startHpc } from './hpc/start-hpc.ts';
-import { peerUid } from './linux/peer-credentials.ts';
-import { ListedMounts } from './home-services/listed-mounts.ts';
-import { Shares } from './mfs/shares.ts';
-import { moveLines } from './display/moves.ts';
-import { PATHS } from './model/paths.ts';
-import { SettingsFile } from './settings/job-settings.ts';
-import { Submissions } from './submissions/submissions.ts';
+import { machineSpeed } from './policy/balance/speed.ts';
+import { Listeners } from './common/base/listeners.ts';
+import { startHpc } from './agent/hpc/start-hpc.ts';
+import { peerUid } from './system/linux/peer-credentials.ts';
+import { ListedMounts } from './jobs/home-services/listed-mounts.ts';
+import { Shares } from './jobs/mfs/shares.ts';
+import { moveLines } from './common/display/moves.ts';
+import { PATHS } from './common/model/paths.ts';
+import { SettingsFile } from './policy/settings/job-settings.ts';
+import { Submissions } from './policy/submissions/submissions.ts';
 
 /** Runs until `stop` aborts. The services are then disposed in reverse order, which leaves the cluster cleanly. */
 async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<void> {

@@ -1,9 +1,9 @@
 // The entry point that the maintainer scripts of the Debian package run on a head that has joined.
-import { EXIT, messageOf, PlumpError } from './base/errors.ts';
-import { VERSION } from './base/version.ts';
-import { installedAgent } from './commands/installed-agent.ts';
-import { afterUnpack, beforeRemoval, beforeUnpack } from './head/head-package.ts';
-import { OLD_NAMES } from './model/old-names.ts';
+import { EXIT, messageOf, PlumpError } from './common/base/errors.ts';
+import { VERSION } from './common/base/version.ts';
+import { installedAgent } from './tools/commands/installed-agent.ts';
+import { afterUnpack, beforeRemoval, beforeUnpack } from './tools/head/head-package.ts';
+import { OLD_NAMES } from './common/model/old-names.ts';
 
 const RETRY = 'then repeat the command';
 const say = (line: string) => void process.stderr.write(`${line}\n`);

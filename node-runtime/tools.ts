@@ -1,13 +1,13 @@
 // The entry point of the command-line tools on a member. If they are called by another name, such as showmap or sbatch,
 // the launcher passes that name as the first argument.
-import { runProgram } from './cli/cli.ts';
-import { messageOf } from './base/errors.ts';
-import { WORKSTATION_VERBS } from './cli/other-verbs.ts';
-import { processIo } from './cli/process-io.ts';
-import { VERSION } from './base/version.ts';
-import { runOtherProgram } from './commands/other-programs.ts';
-import { toolVerbs } from './commands/verbs.ts';
-import { OLD_NAMES } from './model/old-names.ts';
+import { runProgram } from './common/cli/cli.ts';
+import { messageOf } from './common/base/errors.ts';
+import { WORKSTATION_VERBS } from './common/cli/other-verbs.ts';
+import { processIo } from './common/cli/process-io.ts';
+import { VERSION } from './common/base/version.ts';
+import { runOtherProgram } from './tools/commands/other-programs.ts';
+import { toolVerbs } from './tools/commands/verbs.ts';
+import { OLD_NAMES } from './common/model/old-names.ts';
 
 const program = {
   verbs: toolVerbs,

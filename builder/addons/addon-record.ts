@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { pipeline } from 'node:stream';
 import { text as readText } from 'node:stream/consumers';
 import { createZstdDecompress } from 'node:zlib';
-import { type Decoded, integer, list, object, text } from '#runtime/base/decoder.ts';
+import { type Decoded, integer, list, object, text } from '#runtime/common/base/decoder.ts';
 import { readTar } from '../formats/tarball.ts';
 
 const RECORD_DIRECTORY = 'usr/share/plumpos/addons';

@@ -1,6 +1,6 @@
 // Makes an add-on tarball from Debian packages and the dependencies that the image lacks.
 import { text as readText } from 'node:stream/consumers';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { DebReference } from '../formats/print-uris.ts';
 import type { TarWriter } from '../formats/tar-writer.ts';
 import { readTar } from '../formats/tarball.ts';

@@ -2,8 +2,8 @@
 import { existsSync, mkdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { open, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { decodeText, utf16Encoding } from '#runtime/base/decode-text.ts';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { decodeText, utf16Encoding } from '#runtime/common/base/decode-text.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { type ListEntry, parsePackageList, TARBALL } from '../formats/package-list.ts';
 import { type AddonRecord, readAddonRecord } from './addon-record.ts';
 

@@ -2,7 +2,7 @@
 import { constants, statSync } from 'node:fs';
 import { access, readdir, statfs } from 'node:fs/promises';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 
 /** The most that a build writes: to an empty cache, to a cache with tools, to the output, and for `--sources`. */
 const REQUIRED_MB = { emptyCache: 1500, cache: 400, out: 300, sources: 400 } as const;

@@ -1,8 +1,8 @@
 // A lock file that serialises access to a directory between plumpos processes.
 import { readFileSync } from 'node:fs';
 import { open, readFile, rm } from 'node:fs/promises';
-import { systemClock, sleep } from '#runtime/base/clock.ts';
-import { parseProcessStat } from '#runtime/base/process-stat.ts';
+import { systemClock, sleep } from '#runtime/common/base/clock.ts';
+import { parseProcessStat } from '#runtime/common/base/process-stat.ts';
 
 const POLL_INTERVAL_MS = 200;
 

@@ -2,8 +2,8 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { execa } from 'execa';
-import { EXIT, PlumpError } from '#runtime/base/errors.ts';
-import { defineVerb, type Verb } from '#runtime/cli/verb.ts';
+import { EXIT, PlumpError } from '#runtime/common/base/errors.ts';
+import { defineVerb, type Verb } from '#runtime/common/cli/verb.ts';
 import { buildCurrentImage } from '../host/build-current-image.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');

@@ -1,10 +1,10 @@
 // `plumpos boot`: boots an image in one virtual PC and reports how far the boot gets.
 
 import path from 'node:path';
-import { pasteable } from '#runtime/cli/called.ts';
-import { EXIT, messageOf, PlumpError } from '#runtime/base/errors.ts';
-import type { Status } from '#runtime/model/status.ts';
-import { defineVerb, type Io, type VerbInput } from '#runtime/cli/verb.ts';
+import { pasteable } from '#runtime/common/cli/called.ts';
+import { EXIT, messageOf, PlumpError } from '#runtime/common/base/errors.ts';
+import type { Status } from '#runtime/common/model/status.ts';
+import { defineVerb, type Io, type VerbInput } from '#runtime/common/cli/verb.ts';
 import { cacheFolder } from '../cache/cache-folder.ts';
 import { type Boot, bootImage, joinArgument } from '../lab/boot-image.ts';
 import { type BootRequest, checkBootRequest, checkFirmware } from '../lab/boot-request.ts';

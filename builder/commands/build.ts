@@ -2,10 +2,10 @@
 import { appendFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
 import path from 'node:path';
-import { pasteable } from '#runtime/cli/called.ts';
-import { EXIT, messageOf, PlumpError } from '#runtime/base/errors.ts';
-import { knownError } from '#runtime/base/known-error.ts';
-import { defineVerb, type Io } from '#runtime/cli/verb.ts';
+import { pasteable } from '#runtime/common/cli/called.ts';
+import { EXIT, messageOf, PlumpError } from '#runtime/common/base/errors.ts';
+import { knownError } from '#runtime/common/base/known-error.ts';
+import { defineVerb, type Io } from '#runtime/common/cli/verb.ts';
 import { cacheFolder } from '../cache/cache-folder.ts';
 import { checkFreeSpace } from '../cache/free-space.ts';
 import { StepCache } from '../cache/step-cache.ts';

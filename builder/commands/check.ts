@@ -1,9 +1,9 @@
 // `plumpos check`: reports whether a kernel would boot and which features it lacks, without building an image.
 import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { EXIT, PlumpError } from '#runtime/base/errors.ts';
-import { defineVerb, type Io } from '#runtime/cli/verb.ts';
-import { checkCriu, type KernelFinding } from '#runtime/model/kernel-needs.ts';
+import { EXIT, PlumpError } from '#runtime/common/base/errors.ts';
+import { defineVerb, type Io } from '#runtime/common/cli/verb.ts';
+import { checkCriu, type KernelFinding } from '#runtime/common/model/kernel-needs.ts';
 import { cacheFolder } from '../cache/cache-folder.ts';
 import { openApt, openTools } from '../host/open-tools.ts';
 import type { Tools } from '../host/tool-tree.ts';

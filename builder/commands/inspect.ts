@@ -1,8 +1,8 @@
 // `plumpos inspect`: prints what an image contains, and verifies its checksums.
 import path from 'node:path';
-import { withoutControls } from '#runtime/base/controls.ts';
-import { EXIT, PlumpError } from '#runtime/base/errors.ts';
-import { defineVerb } from '#runtime/cli/verb.ts';
+import { withoutControls } from '#runtime/common/base/controls.ts';
+import { EXIT, PlumpError } from '#runtime/common/base/errors.ts';
+import { defineVerb } from '#runtime/common/cli/verb.ts';
 import { type Inspection, inspectIso } from '../host/inspect-iso.ts';
 
 const ROOT_SHELL = { none: 'none', open: 'open to anyone at the console', password: 'with a password' } as const;

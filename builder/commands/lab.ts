@@ -1,7 +1,7 @@
 // `plumpos lab`: the parent of the commands that run a test cluster of virtual PCs on this machine.
 
-import { PlumpError } from '#runtime/base/errors.ts';
-import { defineVerb } from '#runtime/cli/verb.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import { defineVerb } from '#runtime/common/cli/verb.ts';
 import { addVerb } from './lab/add.ts';
 import { consoleVerb } from './lab/console.ts';
 import { copyVerb } from './lab/copy.ts';

@@ -1,6 +1,6 @@
 // `plumpos package`: the parent of the commands that manage the add-ons in packages/list.
-import { PlumpError } from '#runtime/base/errors.ts';
-import { defineVerb } from '#runtime/cli/verb.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import { defineVerb } from '#runtime/common/cli/verb.ts';
 import { addVerb } from './package/add.ts';
 import { listVerb, removeVerb } from './package/list-and-remove.ts';
 

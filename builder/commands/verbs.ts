@@ -1,5 +1,5 @@
 // Lists the commands that run on the workstation.
-import type { Verb } from '#runtime/cli/verb.ts';
+import type { Verb } from '#runtime/common/cli/verb.ts';
 import { benchVerb, soakVerb } from './bench.ts';
 import { bootVerb } from './boot.ts';
 import { buildVerb } from './build.ts';

@@ -1,5 +1,5 @@
 // Reads the setup header of an x86 Linux kernel, as described in the kernel's Documentation/arch/x86/boot.rst.
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 
 /** The information in the setup header of a bzImage. */
 export interface BzImage {

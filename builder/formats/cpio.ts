@@ -1,5 +1,5 @@
 // Writes the cpio archives (newc format) that the kernel unpacks as its initrd.
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 
 /** An archive entry. Paths have no leading slash. Every entry belongs to root and has the archive's time. */
 export type CpioEntry =

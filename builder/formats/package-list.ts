@@ -1,5 +1,5 @@
 // Parses `packages/list`, which names the add-on tarballs of an image in installation order.
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { printable } from './printable.ts';
 
 /** One add-on of `packages/list`. */

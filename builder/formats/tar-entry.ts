@@ -1,6 +1,6 @@
 // Decodes a tar header into an entry of a root file system, and rejects whatever could not be reproduced exactly.
 import type { Header } from 'tar-stream';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { printable } from './printable.ts';
 
 /** A tar entry that can be installed in a root file system. */

@@ -1,7 +1,7 @@
 // Reads a tar stream entry by entry and reports damage with its cause.
 import { Readable, Transform } from 'node:stream';
 import { extract, type Header } from 'tar-stream';
-import { messageOf, PlumpError } from '#runtime/base/errors.ts';
+import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
 import { type FileType, identifyFile } from './file-type.ts';
 import { decodeTarEntry, type TarEntry } from './tar-entry.ts';
 import { TarTap } from './tar-tap.ts';

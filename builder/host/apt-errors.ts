@@ -1,5 +1,5 @@
 // Interprets the failures of apt-get.
-import { messageOf, PlumpError } from '#runtime/base/errors.ts';
+import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
 import type { AptSource } from '../formats/apt-sources.ts';
 import { keyringSteps } from './debian-keyring.ts';
 

@@ -2,7 +2,7 @@
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { hash } from 'node:crypto';
-import { messageOf, PlumpError } from '#runtime/base/errors.ts';
+import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
 import { lock } from '../cache/lock.ts';
 import { touch } from '../cache/touch.ts';
 import { type AptSource, type ArchiveKind, formatDeb822 } from '../formats/apt-sources.ts';

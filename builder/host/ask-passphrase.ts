@@ -2,8 +2,8 @@
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
-import { PlumpError } from '#runtime/base/errors.ts';
-import type { Io } from '#runtime/cli/verb.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import type { Io } from '#runtime/common/cli/verb.ts';
 
 /** Returns the first line with its spaces. @throws PlumpError PLUMP_INPUT if there is none */
 export async function askPassphrase(question: string, io: Io): Promise<string> {

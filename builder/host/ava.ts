@@ -1,7 +1,7 @@
 // Runs the ava test runner, streams its results and detects hangs.
 import path from 'node:path';
 import { execa } from 'execa';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { endsWithUs } from './ends-with-us.ts';
 import { TapReader, type TapResult } from '../formats/tap.ts';
 

@@ -1,8 +1,8 @@
 // Builds the image that tests and benchmarks run against.
 import path from 'node:path';
 import { execa } from 'execa';
-import { PlumpError } from '#runtime/base/errors.ts';
-import type { Io } from '#runtime/cli/verb.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import type { Io } from '#runtime/common/cli/verb.ts';
 import type { Arch } from '../plan/arch.ts';
 
 /**

@@ -1,8 +1,8 @@
 // Reads and creates cluster.key, the file that contains the cluster's join code.
 import { randomBytes } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
-import { messageOf, PlumpError } from '#runtime/base/errors.ts';
-import { decodeJoinCode, encodeJoinCode, SECRET_BYTES } from '#runtime/model/join-code.ts';
+import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
+import { decodeJoinCode, encodeJoinCode, SECRET_BYTES } from '#runtime/common/model/join-code.ts';
 
 /** A cluster's join code, and whether this call created it. */
 export interface ClusterKey {

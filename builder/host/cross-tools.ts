@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import type { Options } from 'execa';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { StepCache } from '../cache/step-cache.ts';
 import { type UnpackedPackage, unpackPackages } from '../steps/unpack-packages.ts';
 import { AptRoot } from './apt-root.ts';

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { StepCache } from '../cache/step-cache.ts';
 import { AptRoot } from './apt-root.ts';
 import { CROSS_SUITE, type CrossOptions, type CrossTools } from './cross-tools.ts';

@@ -1,7 +1,7 @@
 // Derives the apt sources of the image from the options and the host's apt configuration.
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { type AptSource, parseDeb822, parseOneLine } from '../formats/apt-sources.ts';
 import { printable } from '../formats/printable.ts';
 import { debianKeyring, keyringSteps } from './debian-keyring.ts';

@@ -1,6 +1,6 @@
 // Runs external programs in a fixed environment and turns their failures into PlumpErrors.
 import { execa, type Options } from 'execa';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 
 /** The environment of every build tool. The user's locale and time zone must not affect the output. */
 export function toolEnvironment(): Record<string, string> {

@@ -1,7 +1,7 @@
 // Locates the parts of GCC in a tool tree. Their paths depend on the GCC version, which depends on the Debian suite.
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { Tools } from './tool-tree.ts';
 
 /** The GCC of a tool tree. Paths are relative to the tree. */

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import path from 'node:path';
-import { messageOf, PlumpError } from '#runtime/base/errors.ts';
+import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
 import { hashFile } from '../cache/hash-files.ts';
 import { type IsoImage, openIso } from '../formats/iso.ts';
 import { CONTENTS_FILE, contentsChecksum, decodeContents, type IsoContents } from '../formats/iso-contents.ts';

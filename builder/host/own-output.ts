@@ -1,7 +1,7 @@
 // Prevents a build from overwriting files in the output directory that no build created.
 import { existsSync, globSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { type Arch, HEAD_OUTPUTS, OUTPUTS, type OutputNames } from '../plan/arch.ts';
 
 /** The prefix of staging directories. One that a killed build left behind still contains the new checksum file. */

@@ -1,5 +1,5 @@
 // Works around a race in mksquashfs, and verifies each image that it writes.
-import { messageOf, PlumpError } from '#runtime/base/errors.ts';
+import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
 import type { Tools } from './tool-tree.ts';
 
 /**

@@ -1,5 +1,5 @@
 // Creates squashfs images from tar streams.
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { TarWriter } from '../formats/tar-writer.ts';
 import { makeSound } from './sound-squashfs.ts';
 import type { Tools } from './tool-tree.ts';

@@ -4,7 +4,7 @@ import { mkdir } from 'node:fs/promises';
 import { hash } from 'node:crypto';
 import path from 'node:path';
 import type { Options } from 'execa';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { lock } from '../cache/lock.ts';
 import { touch } from '../cache/touch.ts';
 import type { DebReference } from '../formats/print-uris.ts';

@@ -4,7 +4,7 @@ import { readKeyIfThere } from '../host/cluster-key.ts';
 import { SERIAL_CONSOLE } from '../plan/boot-menu.ts';
 import { type BootRequest, bootSpec, checkBootRequest } from './boot-request.ts';
 import { BootWatch, type ReachedPhase } from './boot-watch.ts';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { checkPxe, type OwnImage, readOwnImage } from './own-image.ts';
 import { kernelFiles, serveScratch } from './pxe-root.ts';
 import { startVm } from './qemu.ts';

@@ -1,7 +1,7 @@
 // Validates the options of `plumpos boot` and turns them into a VM specification.
 
-import { PlumpError } from '#runtime/base/errors.ts';
-import { MIN_RAM_MB } from '#runtime/model/manifest.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import { MIN_RAM_MB } from '#runtime/common/model/manifest.ts';
 import type { Arch } from '../plan/arch.ts';
 import type { Drive, Firmware, InitrdPart, Nic, VmSpec } from './types.ts';
 

@@ -1,9 +1,9 @@
 // Tracks the phases of a boot from the serial console and the agent's API, and detects boot failures.
 
 import { setTimeout as wait } from 'node:timers/promises';
-import { PlumpError } from '#runtime/base/errors.ts';
-import type { Status } from '#runtime/model/status.ts';
-import { PATHS } from '#runtime/model/paths.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import type { Status } from '#runtime/common/model/status.ts';
+import { PATHS } from '#runtime/common/model/paths.ts';
 import type { Qmp } from './qmp.ts';
 import { readTextScreen } from './text-screen.ts';
 import type { Pc } from './types.ts';

@@ -1,6 +1,6 @@
 // The wire format of the command channel between this machine (the host) and lab-agent in a VM (the guest).
 
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 
 /**
  * Frame types. A frame is a u32le payload length, a u32le session ID, a u8 type and the payload.

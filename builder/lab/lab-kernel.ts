@@ -3,7 +3,7 @@
 import { readdirSync } from 'node:fs';
 import { copyFile, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { moduleClosure, type ModuleIndex, readModuleIndex } from '../formats/modules-files.ts';
 import { readText } from '../host/depmod.ts';
 import { chooseModules } from '../plan/module-choice.ts';

@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { writeCpio } from '../formats/cpio.ts';
 import { SERIAL_CONSOLE } from '../plan/boot-menu.ts';
 import type { KernelFiles, ServedFiles } from './boot-request.ts';

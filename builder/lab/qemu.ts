@@ -6,7 +6,7 @@ import { createReadStream } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Duplex, Readable, Writable } from 'node:stream';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { Channel } from './channel.ts';
 import { endsWithUs } from '../host/ends-with-us.ts';
 import { commandLine, FD, OVMF } from './command-line.ts';

@@ -1,7 +1,7 @@
 // A client for the QEMU Machine Protocol (QMP).
 
 import type { Duplex } from 'node:stream';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 
 /** An event of QEMU, e.g. SHUTDOWN. */
 export interface QmpEvent {

@@ -2,7 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { headImage } from './head/head-image.ts';
 import { labKernel } from './lab-kernel.ts';
 import { startVm } from './qemu.ts';

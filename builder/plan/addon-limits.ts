@@ -1,5 +1,5 @@
 // Limits the size and the number of entries of all add-ons together.
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { printable } from '../formats/printable.ts';
 import type { TarEntry } from '../formats/tar-entry.ts';
 

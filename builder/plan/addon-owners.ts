@@ -1,5 +1,5 @@
 // Decides which add-on owns each path of the image, and rejects conflicts between add-ons and the base system.
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { printable } from '../formats/printable.ts';
 import type { TarEntry } from '../formats/tar-entry.ts';
 

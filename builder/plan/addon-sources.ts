@@ -1,8 +1,8 @@
 // Finds the add-on lists, their tarballs and the overlay directory of a build.
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { decodeText } from '#runtime/base/decode-text.ts';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { decodeText } from '#runtime/common/base/decode-text.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { type ListEntry, parsePackageList, TARBALL } from '../formats/package-list.ts';
 import { MAX_ADDON_BYTES, TOO_LARGE_HINT } from './addon-limits.ts';
 

@@ -1,5 +1,5 @@
 // The architectures that an image can be built for, and what differs between their outputs.
-import { MIN_RAM_MB } from '#runtime/model/manifest.ts';
+import { MIN_RAM_MB } from '#runtime/common/model/manifest.ts';
 
 export const ARCHES = ['amd64', 'i586'] as const;
 export type Arch = (typeof ARCHES)[number];

@@ -1,5 +1,5 @@
 // The options of `plumpos build`.
-import type { OptionTable, Values } from '#runtime/cli/options.ts';
+import type { OptionTable, Values } from '#runtime/common/cli/options.ts';
 import { ARCHES } from './arch.ts';
 import { CPU_LEVELS } from './cpu-level.ts';
 

@@ -1,7 +1,7 @@
 // Resolves the options and the user's files into the plan of a build.
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
-import { parsePeers } from '#runtime/model/peers.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import { parsePeers } from '#runtime/common/model/peers.ts';
 import { CROSS_SUITE } from '../host/cross-tools.ts';
 import { type Addons, findAddons } from './addon-sources.ts';
 import type { BuildOptions } from './build-options.ts';

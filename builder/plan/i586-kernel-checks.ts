@@ -1,5 +1,5 @@
 // Adapts the findings about a kernel to the 32-bit image.
-import { type KernelFinding, SECURE_BOOT } from '#runtime/model/kernel-needs.ts';
+import { type KernelFinding, SECURE_BOOT } from '#runtime/common/model/kernel-needs.ts';
 import type { KernelConfig } from '../formats/kernel-config.ts';
 
 /** A 32-bit node has neither CRIU nor the guard, and boots only with a BIOS, whatever its kernel can do. */

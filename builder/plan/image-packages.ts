@@ -1,7 +1,7 @@
 // Reads rootfs/packages.json, the list of Debian packages in the image, and adapts it to a Debian suite.
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 
 /** The Debian packages of the image, as rootfs/packages.json lists them. */
 export interface ImagePackages {

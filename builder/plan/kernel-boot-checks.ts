@@ -1,5 +1,5 @@
 // Checks that a kernel can read what the builder writes. The features that a running node needs are in kernel-needs.ts.
-import type { KernelFinding } from '#runtime/model/kernel-needs.ts';
+import type { KernelFinding } from '#runtime/common/model/kernel-needs.ts';
 import type { KernelConfig } from '../formats/kernel-config.ts';
 
 /** The compression of the root file system. */

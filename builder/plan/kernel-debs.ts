@@ -1,7 +1,7 @@
 // Finds the other packages of a kernel that Debian has split into several, as it does in its backports.
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 
 /** Captures what the file names of all packages of one kernel share: release, version and architecture. */
 const PACKAGE_FILE = /^linux-(?:image|binary-unsigned|binary|base|modules)-(\d[^_]*_.+\.deb)$/;

@@ -1,7 +1,7 @@
 // Finds the image, the configuration and the modules of a kernel in the places where people usually keep them.
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { TARBALL } from '../formats/package-list.ts';
 
 /** The files that belong to a kernel image. All paths are absolute. */

@@ -1,7 +1,7 @@
 // Finds the kernels of an image, recognises the form of each, and gives them their boot menu names.
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { Arch } from './arch.ts';
 import { findImage } from './kernel-files.ts';
 

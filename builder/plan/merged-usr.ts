@@ -1,6 +1,6 @@
 // Moves the bin/, sbin/, lib/ and lib64/ entries of an add-on below usr/, where the image's links of those names point.
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { printable } from '../formats/printable.ts';
 import type { TarEntry } from '../formats/tar-entry.ts';
 

@@ -1,5 +1,5 @@
 // Chooses which of a kernel's modules go into the initrd and which into the node's root file system.
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { MODULE_FILE } from '../formats/kernel-module.ts';
 import { moduleClosure, type ModuleIndex } from '../formats/modules-files.ts';
 

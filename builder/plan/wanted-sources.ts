@@ -1,5 +1,5 @@
 // Determines the Debian source packages that correspond to the binaries in an image.
-import type { ManifestPackage } from '#runtime/model/manifest.ts';
+import type { ManifestPackage } from '#runtime/common/model/manifest.ts';
 
 /** A source package. `of` lists the image's packages that were built from it. */
 export interface WantedSource {

@@ -1,7 +1,7 @@
 // Checks the name and the passphrase of `build --wifi`, and turns them into a sealed configuration of wpa_supplicant.
 import { createHmac, pbkdf2Sync } from 'node:crypto';
-import { PlumpError } from '#runtime/base/errors.ts';
-import { NONCE_BYTES, sealText } from '#runtime/model/sealed-text.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import { NONCE_BYTES, sealText } from '#runtime/common/model/sealed-text.ts';
 import type { BuildOptions } from './build-options.ts';
 
 const MAX_SSID_BYTES = 32;

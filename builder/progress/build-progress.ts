@@ -1,6 +1,6 @@
 // Runs the build steps and shows their progress as an animated list, plain lines or JSON.
 import { Listr, type ListrTask } from 'listr2';
-import type { Io } from '#runtime/cli/verb.ts';
+import type { Io } from '#runtime/common/cli/verb.ts';
 
 /** The messages that a running step can send. */
 export interface StepReport {

@@ -1,6 +1,6 @@
 // Reports a test run, as text for people or as JSON lines for programs.
-import { messageOf, PlumpError } from '#runtime/base/errors.ts';
-import type { Io } from '#runtime/cli/verb.ts';
+import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
+import type { Io } from '#runtime/common/cli/verb.ts';
 
 /** A finished test or linter. */
 export interface TestOutcome {

@@ -1,6 +1,6 @@
 // Renders the software bill of materials from the manifest.
 import { hash } from 'node:crypto';
-import type { Manifest, ManifestPackage } from '#runtime/model/manifest.ts';
+import type { Manifest, ManifestPackage } from '#runtime/common/model/manifest.ts';
 import { OUTPUTS } from '../plan/arch.ts';
 
 const NO_ASSERTION = 'NOASSERTION';

@@ -1,7 +1,7 @@
 // Assembles the root file system of a node from Debian packages, Node.js, the runtime and rootfs/root.
 import { existsSync, globSync, lstatSync, readlinkSync } from 'node:fs';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { run } from '../host/exec.ts';
 import type { ImagePackages } from '../plan/image-packages.ts';
 import { RootTree } from '../plan/root-tree.ts';

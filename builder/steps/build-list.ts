@@ -1,8 +1,8 @@
 // Lists the steps of a build in order. This is the place to start reading this directory.
 import path from 'node:path';
-import { unmetCriuNeed } from '#runtime/model/criu-versions.ts';
-import { checkCriu, SECURE_BOOT } from '#runtime/model/kernel-needs.ts';
-import { OLD_NAMES } from '#runtime/model/old-names.ts';
+import { unmetCriuNeed } from '#runtime/common/model/criu-versions.ts';
+import { checkCriu, SECURE_BOOT } from '#runtime/common/model/kernel-needs.ts';
+import { OLD_NAMES } from '#runtime/common/model/old-names.ts';
 import { AptRoot } from '../host/apt-root.ts';
 import { debianSources } from '../host/debian-sources.ts';
 import { toolTree } from '../host/tool-tree.ts';

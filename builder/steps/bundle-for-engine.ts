@@ -1,4 +1,4 @@
-// Bundles a program for QuickJS, with the layer in node-runtime/engine in place of Node.js's modules.
+// Bundles a program for QuickJS, with the layer in node-runtime/system/engine in place of Node.js's modules.
 import { isBuiltin } from 'node:module';
 import path from 'node:path';
 import { build, type Plugin } from 'esbuild';
@@ -7,7 +7,7 @@ import { bundleOptions } from './bundle-runtime.ts';
 const layer = (file: string) => `require('./node/${file}.ts')`;
 const missing = (name: string) => `require('./missing-module.ts').missingModule('node:${name}')`;
 
-/** An expression for each module that the layer replaces. It is evaluated in node-runtime/engine. */
+/** An expression for each module that the layer replaces. It is evaluated in node-runtime/system/engine. */
 const MODULES: Readonly<Record<string, string>> = {
   buffer: layer('buffer'),
   child_process: layer('child-process'),
@@ -54,7 +54,7 @@ function replaceModules(root: string): Plugin {
       });
       bundler.onLoad({ filter: /./, namespace: 'engine' }, ({ path: name }) => ({
         contents: `module.exports = ${MODULES[name] ?? missing(name)};`,
-        resolveDir: path.join(root, 'node-runtime/engine'),
+        resolveDir: path.join(root, 'node-runtime/system/engine'),
       }));
     },
   };
@@ -65,7 +65,7 @@ function replaceModules(root: string): Plugin {
  * @returns the script, and the files that it contains.
  */
 export async function bundleForEngine(root: string, entry: string): Promise<{ script: string; files: string[] }> {
-  const contents = `require('./node-runtime/engine/start.ts').start(() => require('./${entry}'));`;
+  const contents = `require('./node-runtime/system/engine/start.ts').start(() => require('./${entry}'));`;
   const { outputFiles, metafile } = await build({
     ...(await bundleOptions(root, false)),
     stdin: { contents, resolveDir: root },

@@ -33,7 +33,7 @@ export async function bundleRuntime(cache: StepCache, root: string): Promise<Ste
 
 /**
  * @param out the directory for agent.cjs, tools.cjs and web.cjs.
- * @param faults enables fault injection for tests (node-runtime/rpc/faults.ts).
+ * @param faults enables fault injection for tests (node-runtime/network/rpc/faults.ts).
  * @returns the source files that the bundles contain.
  */
 export async function bundle(root: string, out: string, faults: boolean): Promise<string[]> {

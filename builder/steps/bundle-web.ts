@@ -1,7 +1,7 @@
 // Bundles the server of `plumpos web` with its page. Only heads get this bundle, and only that command loads it.
 import path from 'node:path';
 import { build, type BuildOptions } from 'esbuild';
-import { pageBuildOptions, pageFilesIn } from '#runtime/model/page-build.ts';
+import { pageBuildOptions, pageFilesIn } from '#runtime/common/model/page-build.ts';
 
 export const WEB_BUNDLE = 'web.cjs';
 
@@ -13,7 +13,7 @@ export async function bundleWeb(root: string, out: string, options: BuildOptions
   const page = await build(pageBuildOptions(root));
   const server = await build({
     ...options,
-    entryPoints: ['node-runtime/web/serve.ts'],
+    entryPoints: ['node-runtime/tools/web/serve.ts'],
     outfile: path.join(out, WEB_BUNDLE),
     // Only a checkout builds the page on demand.
     external: ['esbuild'],

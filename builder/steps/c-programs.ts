@@ -1,28 +1,28 @@
 // Lists the C programs, each of which lies in the feature that it serves, and says what they are compiled from.
 import { globSync } from 'node:fs';
-import { requestKeyOf, RUN_OPTIONS, type RunOption } from '#runtime/cli/run-options.ts';
-import { C_CONSTANTS } from '#runtime/model/c-constants.ts';
+import { requestKeyOf, RUN_OPTIONS, type RunOption } from '#runtime/common/cli/run-options.ts';
+import { C_CONSTANTS } from '#runtime/common/model/c-constants.ts';
 import { hashFolder } from '../cache/hash-files.ts';
 
 /** A program has all sources in and below its directory. A name that ends in .so is a shared library. */
 const DIRECTORY_OF = {
-  calibrate: 'node-runtime/balance/native/calibrate',
-  capture: 'node-runtime/capture/native/capture',
-  'criu-probe': 'node-runtime/criu/native/criu-probe',
-  'dump-pipes.so': 'node-runtime/criu/native/dump-pipes.so',
-  freeze: 'node-runtime/host/native/freeze',
-  guard: 'node-runtime/host/native/guard',
+  calibrate: 'node-runtime/policy/balance/native/calibrate',
+  capture: 'node-runtime/policy/capture/native/capture',
+  'criu-probe': 'node-runtime/system/criu/native/criu-probe',
+  'dump-pipes.so': 'node-runtime/system/criu/native/dump-pipes.so',
+  freeze: 'node-runtime/jobs/host/native/freeze',
+  guard: 'node-runtime/jobs/host/native/guard',
   homefs: 'node-runtime/jobs/homefs',
   'lab-agent': 'builder/lab/native/lab-agent',
   'lab-criu.so': 'builder/lab/native/lab-criu.so',
   'lab-tunnel': 'builder/lab/native/lab-tunnel',
-  'log-gate': 'node-runtime/submissions/native/log-gate',
-  mfs: 'node-runtime/mfs/native/mfs',
-  plumpos: 'node-runtime/home/native/plumpos',
-  relay: 'node-runtime/job/native/relay',
-  'restore-tty.so': 'node-runtime/criu/native/restore-tty.so',
-  shim: 'node-runtime/host/native/shim',
-  'stress-load': 'node-runtime/commands/stress/native/stress-load',
+  'log-gate': 'node-runtime/policy/submissions/native/log-gate',
+  mfs: 'node-runtime/jobs/mfs/native/mfs',
+  plumpos: 'node-runtime/jobs/home/native/plumpos',
+  relay: 'node-runtime/jobs/job/native/relay',
+  'restore-tty.so': 'node-runtime/system/criu/native/restore-tty.so',
+  shim: 'node-runtime/jobs/host/native/shim',
+  'stress-load': 'node-runtime/tools/commands/stress/native/stress-load',
 } as const;
 
 export type CProgram = keyof typeof DIRECTORY_OF;
@@ -33,17 +33,18 @@ const NATIVE_LAB_PROGRAMS: readonly CProgram[] = ['lab-criu.so', 'lab-tunnel'];
 export const IMAGE_PROGRAMS = C_PROGRAMS.filter((name) => !NATIVE_LAB_PROGRAMS.includes(name));
 
 /** The code that all programs share. Its directory `tracing` is only for the TRACERS. */
-const SHARED = 'node-runtime/native';
+const SHARED = 'node-runtime/system/native';
 export const TRACERS: readonly CProgram[] = ['capture', 'dump-pipes.so', 'freeze', 'guard', 'restore-tty.so'];
 
 /** The include path and the shared constants, for a compiler that runs in the checkout's root. */
 export const PREPROCESSOR_FLAGS: readonly string[] = [
   '-Inode-runtime',
+  '-Inode-runtime/system',
   ...Object.entries(C_CONSTANTS).map(([name, value]) => `-D${name}=${JSON.stringify(value)}`),
   `-DRUN_OPTIONS(ROW)=${Object.entries<RunOption>(RUN_OPTIONS).map(optionRow).join('')}`,
 ];
 
-/** A row of the table in home/native/plumpos/options.c. */
+/** A row of the table in jobs/home/native/plumpos/options.c. */
 function optionRow([name, { reader = 'NULL', takes }]: [string, RunOption]): string {
   const texts = [name, requestKeyOf(name), takes].map((text) => (text === undefined ? 'NULL' : JSON.stringify(text)));
   return `ROW(${name.toUpperCase().replaceAll('-', '_')},${texts.join(',')},${reader})`;

@@ -1,7 +1,7 @@
 // Implements `build --sources`: downloads the source package of every Debian package in the image.
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { Manifest, ManifestPackage } from '#runtime/model/manifest.ts';
+import type { Manifest, ManifestPackage } from '#runtime/common/model/manifest.ts';
 import type { AptSource } from '../formats/apt-sources.ts';
 import { AptRoot } from '../host/apt-root.ts';
 import { debianSources, type SourceOptions, sourcesWithBackports } from '../host/debian-sources.ts';

@@ -2,7 +2,7 @@
 import { existsSync, lstatSync, readlinkSync } from 'node:fs';
 import { copyFile, mkdir } from 'node:fs/promises';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { AptRoot } from '../host/apt-root.ts';
 import type { Tools } from '../host/tool-tree.ts';
 import { type SelectedLibrary, selectLibraries } from './select-libraries.ts';

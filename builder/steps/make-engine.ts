@@ -3,7 +3,7 @@ import { globSync } from 'node:fs';
 import { copyFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { version as esbuildVersion } from 'esbuild';
-import { messageOf, PlumpError } from '#runtime/base/errors.ts';
+import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
 import { hashFile, hashFolder } from '../cache/hash-files.ts';
 import { StepCache, type StepResult } from '../cache/step-cache.ts';
 import type { CrossOptions, CrossTools } from '../host/cross-tools.ts';
@@ -22,7 +22,7 @@ export interface Engine extends StepResult {
 
 /** Debian 12 has no QuickJS. */
 const QUICKJS_SUITE = 'trixie';
-/** The interpreter and its libraries, without quickjs-libc.c: node-runtime/engine makes the system calls. */
+/** The interpreter and its libraries, without quickjs-libc.c: node-runtime/system/engine makes the system calls. */
 export const QUICKJS_UNITS = ['quickjs', 'libregexp', 'libunicode', 'cutils', 'dtoa'];
 const COMPILERS = { amd64: 'host-cc', i586: 'i586-cc' } as const;
 const COMMON_FLAGS = ['-O2', '-fwrapv', '-D_GNU_SOURCE', '-ffunction-sections', '-fdata-sections'];
@@ -32,7 +32,7 @@ const DEFINED_CLZ = [
   '-D__builtin_clzll(x)=((x)?__builtin_clzll(x):64)',
 ];
 const OWN_FLAGS = ['-std=gnu11', '-Wall', '-Wextra', '-Werror', '-s', '-Wl,--gc-sections,--build-id=none'];
-/** See node-runtime/engine/native/x87.c. */
+/** See node-runtime/system/engine/native/x87.c. */
 const X87_FLAGS = ['-Wl,--wrap=sin,--wrap=cos,--wrap=tan'];
 
 /**
@@ -90,7 +90,7 @@ export async function compileEngine(
       });
   });
 
-  const native = path.join(root, 'node-runtime/engine/native');
+  const native = path.join(root, 'node-runtime/system/engine/native');
   const ownFlags = [...flags, ...OWN_FLAGS, ...(arch === 'i586' ? X87_FLAGS : [])];
   const inputs = { ...libraryInputs, flags: ownFlags, sources: await hashFolder(native) };
   const { folder } = await cache.result(`engine-program-${arch}`, inputs, async (out) => {

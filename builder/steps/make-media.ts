@@ -2,9 +2,9 @@
 import { hash } from 'node:crypto';
 import { chmod, copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { VERSION } from '#runtime/base/version.ts';
-import { decodeJoinCode } from '#runtime/model/join-code.ts';
-import type { ImageConfig } from '#runtime/model/node-config.ts';
+import { VERSION } from '#runtime/common/base/version.ts';
+import { decodeJoinCode } from '#runtime/common/model/join-code.ts';
+import type { ImageConfig } from '#runtime/common/model/node-config.ts';
 import { hashFolder } from '../cache/hash-files.ts';
 import { readOrCreateKey } from '../host/cluster-key.ts';
 import { noSecurityWarning } from '../host/debian-sources.ts';

@@ -1,7 +1,7 @@
 // Lists the packages of the image for the manifest.
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { ManifestPackage } from '#runtime/model/manifest.ts';
+import type { ManifestPackage } from '#runtime/common/model/manifest.ts';
 import { hashFile } from '../cache/hash-files.ts';
 import { backportsSuiteOf } from '../host/debian-sources.ts';
 import { kernelDebs } from '../plan/kernel-debs.ts';

@@ -1,7 +1,7 @@
 // Adds what network cards need beside their drivers to the root file system: Realtek's firmware and the Wi-Fi programs.
 import { globSync, realpathSync } from 'node:fs';
 import path from 'node:path';
-import { messageOf, PlumpError } from '#runtime/base/errors.ts';
+import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
 import type { StepReport } from '../progress/build-progress.ts';
 import { type BuildContext, made } from './build-context.ts';
 import { firmwareDirectory, openFirmwareApt } from './collect-firmware.ts';

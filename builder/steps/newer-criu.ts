@@ -1,7 +1,7 @@
 // Fetches and installs the CRIU that members use when their kernel is too new for the CRIU of the image's suite.
 import path from 'node:path';
-import { messageOf, PlumpError } from '#runtime/base/errors.ts';
-import { isAtLeast, NEWER_CRIU_DIRECTORY, NEWEST_NEEDED_CRIU } from '#runtime/model/criu-versions.ts';
+import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
+import { isAtLeast, NEWER_CRIU_DIRECTORY, NEWEST_NEEDED_CRIU } from '#runtime/common/model/criu-versions.ts';
 import type { AptSource } from '../formats/apt-sources.ts';
 import { AptRoot, type AptRootOptions } from '../host/apt-root.ts';
 import { debianSources, type SourceOptions } from '../host/debian-sources.ts';

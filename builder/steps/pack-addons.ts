@@ -1,6 +1,6 @@
 // Merges the add-on tarballs and the overlay into the squashfs that a node mounts above its root file system.
 import { createHash } from 'node:crypto';
-import type { ManifestFile } from '#runtime/model/manifest.ts';
+import type { ManifestFile } from '#runtime/common/model/manifest.ts';
 import { isRecordPath } from '../addons/addon-record.ts';
 import type { TarAttributes, TarWriter } from '../formats/tar-writer.ts';
 import { squashTar } from '../host/squashfs.ts';

@@ -2,7 +2,7 @@
 import { createReadStream } from 'node:fs';
 import { copyFile, mkdir, readFile, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { CpioEntry } from '../formats/cpio.ts';
 import { MODULE_FILE, readModuleInfo } from '../formats/kernel-module.ts';
 import { hardenSoftDeps } from '../formats/modules-files.ts';

@@ -2,8 +2,8 @@
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { execa } from 'execa';
-import { PlumpError } from '#runtime/base/errors.ts';
-import { checkKernel, type KernelFinding } from '#runtime/model/kernel-needs.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import { checkKernel, type KernelFinding } from '#runtime/common/model/kernel-needs.ts';
 import type { BzImage } from '../formats/bz-image.ts';
 import { embeddedConfig, type KernelConfig, payloadFormat, unpackPayload } from '../formats/kernel-config.ts';
 import type { ModuleIndex } from '../formats/modules-files.ts';

@@ -1,7 +1,7 @@
 // Prepares the Node.js binary of the image. It is the one that runs the builder, stripped and optionally trimmed.
 import { chmod, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { StepCache, StepResult } from '../cache/step-cache.ts';
 import { trimIcuData } from '../formats/icu-data.ts';
 import { blankUnusedParts } from '../formats/node-parts.ts';

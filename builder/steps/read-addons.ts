@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { lstat, readdir, readlink } from 'node:fs/promises';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { hashFile } from '../cache/hash-files.ts';
 import { checkName, type TarEntry } from '../formats/tar-entry.ts';
 import { readTar, type TarItem } from '../formats/tarball.ts';

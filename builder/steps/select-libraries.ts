@@ -2,7 +2,7 @@
 import { existsSync, globSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { readElfNeeds } from '../formats/elf-needed.ts';
 import type { UnpackedPackage } from './unpack-packages.ts';
 

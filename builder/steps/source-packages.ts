@@ -1,5 +1,5 @@
 // Describes Debian and npm packages, and the source packages they were built from, for the manifest.
-import type { ManifestPackage } from '#runtime/model/manifest.ts';
+import type { ManifestPackage } from '#runtime/common/model/manifest.ts';
 import type { DebReference } from '../formats/print-uris.ts';
 import { lockedPackages } from '../host/npm-lock.ts';
 import type { AptRoot } from '../host/apt-root.ts';

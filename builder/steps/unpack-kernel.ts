@@ -6,8 +6,8 @@ import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { gunzipSync, zstdDecompressSync } from 'node:zlib';
-import { decodeText } from '#runtime/base/decode-text.ts';
-import { messageOf, PlumpError } from '#runtime/base/errors.ts';
+import { decodeText } from '#runtime/common/base/decode-text.ts';
+import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
 import { MODULE_FILE, moduleName } from '../formats/kernel-module.ts';
 import { readTar } from '../formats/tarball.ts';
 

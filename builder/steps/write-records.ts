@@ -2,7 +2,7 @@
 import { globSync } from 'node:fs';
 import { stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { Manifest, ManifestFile } from '#runtime/model/manifest.ts';
+import type { Manifest, ManifestFile } from '#runtime/common/model/manifest.ts';
 import { hashFile } from '../cache/hash-files.ts';
 import { MIN_RAM_BY_ARCH, OUTPUTS } from '../plan/arch.ts';
 import { renderSbom } from '../render/sbom.ts';

@@ -1,6 +1,6 @@
 // Chooses the parts of the full tier that own the changed files.
 import { execa } from 'execa';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { OWNERS } from './owners.ts';
 import { FULL_PARTS, type Part } from './parts.ts';
 

@@ -2,7 +2,7 @@
 import { globSync } from 'node:fs';
 import path from 'node:path';
 import { execa } from 'execa';
-import type { Io } from '#runtime/cli/verb.ts';
+import type { Io } from '#runtime/common/cli/verb.ts';
 import { openTools } from '../host/open-tools.ts';
 import { cFilesToCheck } from './c-files.ts';
 import { scriptsToCheck } from './shell-scripts.ts';
@@ -18,7 +18,7 @@ export interface CheckResult {
 /** The linters from npm: the name of the check, then the command. */
 const NPM_CHECKS: readonly (readonly [string, string, ...string[]])[] = [
   ['the source type-checks (tsc)', 'tsc'],
-  ['the web page type-checks (tsc)', 'tsc', '-p', 'node-runtime/web/page'],
+  ['the web page type-checks (tsc)', 'tsc', '-p', 'node-runtime/tools/web/page'],
   ['source and tests follow the lint and import rules (oxlint)', 'oxlint', '--quiet'],
   ['the formatting is standard (biome)', 'biome', 'format', '--reporter=summary', '.'],
   ['no file, export or dependency is unused (knip)', 'knip', '--no-progress', '--no-config-hints'],

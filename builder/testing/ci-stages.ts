@@ -8,7 +8,7 @@ import { allStages, HEAD_CLUSTER_STAGE, ISO_CLUSTER } from './tiers.ts';
 
 /** This code depends most on the kernel, and the native lab has another one than the image. */
 const NEEDS_HEAD_CLUSTER =
-  /^node-runtime\/(host|criu|capture|home-services|jobs\/homefs|native)\/|^test\/cluster\/everyday/;
+  /^node-runtime\/\w+\/(host|criu|capture|home-services|homefs|native)\/|^test\/cluster\/everyday/;
 
 export interface CiRun {
   readonly files: readonly string[];

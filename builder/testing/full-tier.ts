@@ -1,6 +1,6 @@
 // The full tier: chooses parts, and makes a stage of each.
 import { randomInt } from 'node:crypto';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { Stage } from './kinds.ts';
 import { FULL_PARTS, type Part } from './parts.ts';
 import { SANITIZER_SUITES } from './sanitizer-suites.ts';

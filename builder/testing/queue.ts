@@ -1,5 +1,5 @@
 // Starts stages in their order, as many at a time as keep the CPUs busy.
-import { type Clock, sleep } from '#runtime/base/clock.ts';
+import { type Clock, sleep } from '#runtime/common/base/clock.ts';
 import type { Stage } from './kinds.ts';
 
 export interface QueueDeps {

@@ -1,8 +1,8 @@
 // Runs the stages of any tier, times them and reports the result.
 import { availableParallelism } from 'node:os';
-import { systemClock } from '#runtime/base/clock.ts';
-import { EXIT, PlumpError } from '#runtime/base/errors.ts';
-import type { Io } from '#runtime/cli/verb.ts';
+import { systemClock } from '#runtime/common/base/clock.ts';
+import { EXIT, PlumpError } from '#runtime/common/base/errors.ts';
+import type { Io } from '#runtime/common/cli/verb.ts';
 import { buildCurrentImage } from '../host/build-current-image.ts';
 import type { StageTime, TestOutcome, TestReport } from '../progress/test-report.ts';
 import { costOf, has32BitKernel, writeCosts } from './costs.ts';

@@ -3,7 +3,7 @@ import { globSync, statSync } from 'node:fs';
 import { cpus } from 'node:os';
 import path from 'node:path';
 import { execa } from 'execa';
-import type { Io } from '#runtime/cli/verb.ts';
+import type { Io } from '#runtime/common/cli/verb.ts';
 import type { TapResult } from '../formats/tap.ts';
 import { type AvaRun, localAva, runAva } from '../host/ava.ts';
 import { startAvaPc } from '../lab/ava-in-pc.ts';

@@ -1,6 +1,6 @@
 // The stages of `plumpos test`, of `plumpos test all` and of `plumpos test KIND`.
 import { globSync } from 'node:fs';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { costOf } from './costs.ts';
 import { globsOfPart, stageOfPart } from './full-tier.ts';
 import { type Kind, KINDS, type Stage, type Suite } from './kinds.ts';

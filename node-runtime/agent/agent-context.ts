@@ -1,15 +1,15 @@
 // Reads the agent's arguments and configuration, and creates what all of its services share.
 import { mkdirSync } from 'node:fs';
 import path from 'node:path';
-import { systemClock } from '../base/clock.ts';
-import type { Fields, Log } from '../base/log.ts';
-import { parseOptions } from '../cli/options.ts';
-import { withPacedPolls } from '../base/paced-polls.ts';
-import { EventRing } from '../events/events.ts';
-import { machineFacts } from '../linux/machine-facts.ts';
-import { readNodeConfig } from '../linux/node-config-file.ts';
-import type { NodeConfig } from '../model/node-config.ts';
-import { PATHS } from '../model/paths.ts';
+import { systemClock } from '../common/base/clock.ts';
+import type { Fields, Log } from '../common/base/log.ts';
+import { parseOptions } from '../common/cli/options.ts';
+import { withPacedPolls } from '../common/base/paced-polls.ts';
+import { EventRing } from '../common/events/events.ts';
+import { machineFacts } from '../system/linux/machine-facts.ts';
+import { readNodeConfig } from '../system/linux/node-config-file.ts';
+import type { NodeConfig } from '../common/model/node-config.ts';
+import { PATHS } from '../common/model/paths.ts';
 import { agentLog } from './agent-log.ts';
 
 /** A node starts the agent without options, and a head starts it with --head. */

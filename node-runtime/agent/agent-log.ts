@@ -1,8 +1,8 @@
 // The agent's log, which is written to stderr.
 import { writeSync } from 'node:fs';
 import { isatty } from 'node:tty';
-import type { Clock } from '../base/clock.ts';
-import { type Log, makeLog } from '../base/log.ts';
+import type { Clock } from '../common/base/clock.ts';
+import { type Log, makeLog } from '../common/base/log.ts';
 
 const STDERR = 2;
 

@@ -1,11 +1,11 @@
 // Lets a node that has no key wait for `plumpos admit`.
 import { readFileSync } from 'node:fs';
-import type { AdmissionPort } from '../admit/admission-port.ts';
-import type { Clock } from '../base/clock.ts';
-import { messageOf } from '../base/errors.ts';
-import type { Log } from '../base/log.ts';
-import { type AgentIdentity, ownName } from '../membership/own-facts.ts';
-import { encodeJoinCode } from '../model/join-code.ts';
+import type { AdmissionPort } from '../network/admit/admission-port.ts';
+import type { Clock } from '../common/base/clock.ts';
+import { messageOf } from '../common/base/errors.ts';
+import type { Log } from '../common/base/log.ts';
+import { type AgentIdentity, ownName } from '../network/membership/own-facts.ts';
+import { encodeJoinCode } from '../common/model/join-code.ts';
 import type { Cluster } from './cluster.ts';
 import type { NicSource } from './cluster-session.ts';
 
@@ -22,7 +22,7 @@ export async function awaitAdmission(deps: AdmissionDeps): Promise<AdmissionPort
   const { identity, cluster, nics, clock, log } = deps;
   if (identity.kind === 'head' || cluster.hasSecret) return undefined;
   try {
-    const { AdmissionPort, bootServerKey } = await import('../admit/admission-port.ts');
+    const { AdmissionPort, bootServerKey } = await import('../network/admit/admission-port.ts');
     return new AdmissionPort({
       name: () => ownName(identity.config),
       macs: () => nics.list().map(({ mac }) => mac),

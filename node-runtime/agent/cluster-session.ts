@@ -1,24 +1,24 @@
 // The services that run while this member is in a cluster: the overlay, membership, discovery and jobs.
-import type { Clock } from '../base/clock.ts';
-import { messageOf, PlumpError } from '../base/errors.ts';
-import type { Log } from '../base/log.ts';
-import { type MemberEntry, type NodeView, isLiving } from '../model/member.ts';
-import { PROTOCOL } from '../model/member.ts';
-import { overlayAddress, overlayPrefix } from '../model/overlay-address.ts';
-import type { Check, NicStatus } from '../model/status.ts';
-import { openDeviceSocket } from '../linux/device-socket.ts';
-import { type Discovery, type SeenPeer, startDiscovery } from '../discovery/discovery.ts';
-import type { DirectPort } from '../discovery/direct-port.ts';
-import type { PeerList } from '../discovery/peer-list.ts';
+import type { Clock } from '../common/base/clock.ts';
+import { messageOf, PlumpError } from '../common/base/errors.ts';
+import type { Log } from '../common/base/log.ts';
+import { type MemberEntry, type NodeView, isLiving } from '../common/model/member.ts';
+import { PROTOCOL } from '../common/model/member.ts';
+import { overlayAddress, overlayPrefix } from '../common/model/overlay-address.ts';
+import type { Check, NicStatus } from '../common/model/status.ts';
+import { openDeviceSocket } from '../system/linux/device-socket.ts';
+import { type Discovery, type SeenPeer, startDiscovery } from '../network/discovery/discovery.ts';
+import type { DirectPort } from '../network/discovery/direct-port.ts';
+import type { PeerList } from '../network/discovery/peer-list.ts';
 import { type DirectServices, startDirectServices } from './direct-services.ts';
-import type { EventRing } from '../events/events.ts';
+import type { EventRing } from '../common/events/events.ts';
 import type { Jobs } from './jobs.ts';
 import { KnownPeers } from './known-peers.ts';
-import { membersCheck } from '../membership/members-check.ts';
-import { type MembershipService, startMembership } from '../membership/membership.ts';
-import { type Overlay, startOverlay } from '../overlay/overlay.ts';
-import { type AgentIdentity, changingFacts, firstEntry } from '../membership/own-facts.ts';
-import type { OwnNumber } from '../membership/own-number.ts';
+import { membersCheck } from '../network/membership/members-check.ts';
+import { type MembershipService, startMembership } from '../network/membership/membership.ts';
+import { type Overlay, startOverlay } from '../network/overlay/overlay.ts';
+import { type AgentIdentity, changingFacts, firstEntry } from '../network/membership/own-facts.ts';
+import type { OwnNumber } from '../network/membership/own-number.ts';
 
 /** The NICs as the other services see them. */
 export interface NicSource {

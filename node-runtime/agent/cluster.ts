@@ -1,17 +1,17 @@
 // Manages this member's cluster secret, and starts or ends a session when it joins or leaves.
-import { SerialQueue } from '../base/serial-queue.ts';
+import { SerialQueue } from '../common/base/serial-queue.ts';
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { messageOf, PlumpError } from '../base/errors.ts';
-import { decodeJoinCode } from '../model/join-code.ts';
-import { PATHS } from '../model/paths.ts';
-import type { NodeView } from '../model/member.ts';
-import type { Check } from '../model/status.ts';
-import { readKeyFileIfThere, writeKeyFile } from '../linux/key-file.ts';
+import { messageOf, PlumpError } from '../common/base/errors.ts';
+import { decodeJoinCode } from '../common/model/join-code.ts';
+import { PATHS } from '../common/model/paths.ts';
+import type { NodeView } from '../common/model/member.ts';
+import type { Check } from '../common/model/status.ts';
+import { readKeyFileIfThere, writeKeyFile } from '../system/linux/key-file.ts';
 import { ClusterSession, type SessionDeps } from './cluster-session.ts';
-import { changingFacts, firstEntry, usableNics } from '../membership/own-facts.ts';
-import { PeerList } from '../discovery/peer-list.ts';
-import { OwnNumber } from '../membership/own-number.ts';
+import { changingFacts, firstEntry, usableNics } from '../network/membership/own-facts.ts';
+import { PeerList } from '../network/discovery/peer-list.ts';
+import { OwnNumber } from '../network/membership/own-number.ts';
 
 /** What the cluster service needs in addition to a session's dependencies. */
 export interface ClusterDeps extends Omit<SessionDeps, 'number' | 'peerList'> {

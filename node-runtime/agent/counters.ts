@@ -1,6 +1,6 @@
 // Collects the counters of the event log, gossip and discovery for /metrics.
 import type { Cluster } from './cluster.ts';
-import type { EventRing } from '../events/events.ts';
+import type { EventRing } from '../common/events/events.ts';
 
 /** Returns the counters by metric name, without the `plumpos_` prefix. */
 export function serviceCounters(cluster: Cluster, events: EventRing): Record<string, number> {

@@ -1,16 +1,16 @@
 // Implements AgentApi on top of the running services.
-import type { Speed } from '../balance/speed.ts';
-import type { Clock } from '../base/clock.ts';
-import { PlumpError } from '../base/errors.ts';
-import type { EventRing } from '../events/events.ts';
-import type { History } from '../history/history.ts';
-import { type JobCounts, JobMetrics } from '../model/job-metrics.ts';
-import type { ControlOps } from '../model/member-control.ts';
-import { type NodeView, withoutPredecessors } from '../model/member.ts';
-import type { Nics } from '../nic/nics.ts';
-import type { ObservedNics } from '../nic/observed-nics.ts';
-import type { SettingsFile } from '../settings/job-settings.ts';
-import { controlMembers } from '../settings/member-control.ts';
+import type { Speed } from '../policy/balance/speed.ts';
+import type { Clock } from '../common/base/clock.ts';
+import { PlumpError } from '../common/base/errors.ts';
+import type { EventRing } from '../common/events/events.ts';
+import type { History } from '../policy/history/history.ts';
+import { type JobCounts, JobMetrics } from '../common/model/job-metrics.ts';
+import type { ControlOps } from '../common/model/member-control.ts';
+import { type NodeView, withoutPredecessors } from '../common/model/member.ts';
+import type { Nics } from '../network/nic/nics.ts';
+import type { ObservedNics } from '../network/nic/observed-nics.ts';
+import type { SettingsFile } from '../policy/settings/job-settings.ts';
+import { controlMembers } from '../policy/settings/member-control.ts';
 import { CachedChecks } from './cached-checks.ts';
 import type { Cluster } from './cluster.ts';
 import { serviceCounters } from './counters.ts';
@@ -19,7 +19,7 @@ import type { AgentApi } from './http/agent-api.ts';
 import { JobsApi } from './jobs-api.ts';
 import { phaseOf, type StatusDeps, statusOf } from './member-status.ts';
 import type { NodeClock } from './node-clock.ts';
-import { hasEnded } from '../job/core/job-state.ts';
+import { hasEnded } from '../jobs/job/core/job-state.ts';
 
 /** The services behind the API. */
 export interface AgentServices {

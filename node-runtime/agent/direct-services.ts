@@ -1,11 +1,11 @@
 // Wires up the direct calls of a session: the search for members on other networks, and the power of this member.
-import type { Clock } from '../base/clock.ts';
-import { PlumpError } from '../base/errors.ts';
-import type { Log } from '../base/log.ts';
-import { type DirectPort, openDirectPort } from '../discovery/direct-port.ts';
-import { PeerSearch, type PeerSearchDeps } from '../discovery/peer-search.ts';
-import type { PowerOps } from '../model/power.ts';
-import { answerPower } from '../power/direct-power.ts';
+import type { Clock } from '../common/base/clock.ts';
+import { PlumpError } from '../common/base/errors.ts';
+import type { Log } from '../common/base/log.ts';
+import { type DirectPort, openDirectPort } from '../network/discovery/direct-port.ts';
+import { PeerSearch, type PeerSearchDeps } from '../network/discovery/peer-search.ts';
+import type { PowerOps } from '../common/model/power.ts';
+import { answerPower } from '../policy/power/direct-power.ts';
 
 interface DirectDeps extends Omit<PeerSearchDeps, 'port'> {
   readonly secret: Uint8Array;

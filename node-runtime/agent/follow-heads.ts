@@ -1,9 +1,9 @@
 // Connects NodeClock to the running cluster and to the kernel's clock.
-import { PlumpError } from '../base/errors.ts';
-import { setWallClock, slewWallClock } from '../linux/wall-clock.ts';
+import { PlumpError } from '../common/base/errors.ts';
+import { setWallClock, slewWallClock } from '../system/linux/wall-clock.ts';
 import type { Cluster } from './cluster.ts';
 import { NodeClock, type NodeClockDeps } from './node-clock.ts';
-import { hasEnded } from '../job/core/job-state.ts';
+import { hasEnded } from '../jobs/job/core/job-state.ts';
 
 /** Starts to synchronise this node's clock with a head's. */
 export function followHeads(deps: Pick<NodeClockDeps, 'clock' | 'log' | 'publish'> & { readonly cluster: Cluster }) {

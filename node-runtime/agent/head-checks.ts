@@ -1,12 +1,12 @@
 // Checks the parts of a head that its owner manages: the firewall, the addresses and the power supply.
-import { readBootRecord } from '../admit/boot-record-socket.ts';
-import { lanInterfaces } from '../linux/lan-interfaces.ts';
-import { isOnBattery } from '../linux/stay-awake.ts';
-import { servePorts } from '../model/boot-ports.ts';
-import { lanPorts } from '../model/ports.ts';
-import type { Check } from '../model/status.ts';
-import { addressCommand, temporaryAddress } from '../nic/linux/address-advice.ts';
-import { examineFirewall } from '../overlay/linux/firewall.ts';
+import { readBootRecord } from '../network/admit/boot-record-socket.ts';
+import { lanInterfaces } from '../system/linux/lan-interfaces.ts';
+import { isOnBattery } from '../system/linux/stay-awake.ts';
+import { servePorts } from '../common/model/boot-ports.ts';
+import { lanPorts } from '../common/model/ports.ts';
+import type { Check } from '../common/model/status.ts';
+import { addressCommand, temporaryAddress } from '../network/nic/linux/address-advice.ts';
+import { examineFirewall } from '../network/overlay/linux/firewall.ts';
 import type { CheckQuery } from './cached-checks.ts';
 import type { ClusterSession } from './cluster-session.ts';
 

@@ -1,17 +1,17 @@
 // The operations on jobs and guests that the local HTTP API offers, with their ownership checks.
 import os from 'node:os';
-import type { Clock } from '../base/clock.ts';
-import { PlumpError } from '../base/errors.ts';
-import type { Processes } from '../capture/processes.ts';
-import type { Checkpoints } from '../home/core/checkpoints/checkpoints.ts';
-import type { Queued } from '../home/core/job-queue.ts';
-import { currentDeputy, type Job, statusOf } from '../job/core/job.ts';
-import { maskOfNames } from '../home/core/job-mask.ts';
-import type { JobPolicyChange } from '../home/core/job-policy.ts';
-import type { Destination } from '../home/core/migration/mover.ts';
-import { queuedView } from '../home/core/views.ts';
-import type { CheckpointReport } from '../model/checkpoint.ts';
-import type { GuestView } from '../model/guest.ts';
+import type { Clock } from '../common/base/clock.ts';
+import { PlumpError } from '../common/base/errors.ts';
+import type { Processes } from '../policy/capture/processes.ts';
+import type { Checkpoints } from '../jobs/home/core/checkpoints/checkpoints.ts';
+import type { Queued } from '../jobs/home/core/job-queue.ts';
+import { currentDeputy, type Job, statusOf } from '../jobs/job/core/job.ts';
+import { maskOfNames } from '../jobs/home/core/job-mask.ts';
+import type { JobPolicyChange } from '../jobs/home/core/job-policy.ts';
+import type { Destination } from '../jobs/home/core/migration/mover.ts';
+import { queuedView } from '../jobs/home/core/views.ts';
+import type { CheckpointReport } from '../common/model/checkpoint.ts';
+import type { GuestView } from '../common/model/guest.ts';
 import type {
   HostedView,
   JobView,
@@ -22,16 +22,16 @@ import type {
   QueueView,
   SweepReport,
   WhyView,
-} from '../model/job.ts';
-import type { NodeView } from '../model/member.ts';
-import { findNode } from '../model/find-node.ts';
-import { processState, signalProcess } from '../linux/process-state.ts';
-import type { SettingsFile } from '../settings/job-settings.ts';
-import { innerPids, jobAround, makeOuter, type Process } from '../home/inner-jobs.ts';
+} from '../common/model/job.ts';
+import type { NodeView } from '../common/model/member.ts';
+import { findNode } from '../common/model/find-node.ts';
+import { processState, signalProcess } from '../system/linux/process-state.ts';
+import type { SettingsFile } from '../policy/settings/job-settings.ts';
+import { innerPids, jobAround, makeOuter, type Process } from '../jobs/home/inner-jobs.ts';
 import type { Jobs } from './jobs.ts';
 import { bringHome } from './sweep.ts';
-import { hasEnded } from '../job/core/job-state.ts';
-import { pollUntil } from '../base/poll-until.ts';
+import { hasEnded } from '../jobs/job/core/job-state.ts';
+import { pollUntil } from '../common/base/poll-until.ts';
 
 /** What the jobs API needs. */
 export interface JobsApiDeps {

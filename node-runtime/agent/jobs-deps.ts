@@ -1,16 +1,16 @@
 // The dependencies of a member's job services.
-import type { ListedMounts } from '../home-services/listed-mounts.ts';
-import type { StartBalanceDeps } from '../balance/start-balance.ts';
-import type { Clock } from '../base/clock.ts';
-import type { Log } from '../base/log.ts';
-import type { MigrationSupport } from '../criu/migration-support.ts';
-import type { EventRing } from '../events/events.ts';
-import type { History } from '../history/history.ts';
-import type { MfsDeps } from '../mfs/start-mfs.ts';
-import type { NodeView } from '../model/member.ts';
-import type { Overlay } from '../overlay/overlay.ts';
-import type { PoolDeps } from '../pools/pool.ts';
-import type { SettingsFile } from '../settings/job-settings.ts';
+import type { ListedMounts } from '../jobs/home-services/listed-mounts.ts';
+import type { StartBalanceDeps } from '../policy/balance/start-balance.ts';
+import type { Clock } from '../common/base/clock.ts';
+import type { Log } from '../common/base/log.ts';
+import type { MigrationSupport } from '../system/criu/migration-support.ts';
+import type { EventRing } from '../common/events/events.ts';
+import type { History } from '../policy/history/history.ts';
+import type { MfsDeps } from '../jobs/mfs/start-mfs.ts';
+import type { NodeView } from '../common/model/member.ts';
+import type { Overlay } from '../network/overlay/overlay.ts';
+import type { PoolDeps } from '../policy/pools/pool.ts';
+import type { SettingsFile } from '../policy/settings/job-settings.ts';
 
 /** What a member needs to be a home and a host. */
 export interface JobsDeps extends Pick<MfsDeps, 'shares' | 'memberChanges'> {

@@ -1,8 +1,8 @@
 // Merges the peers from discovery and from gossip into the peer list for WireGuard.
-import type { Clock } from '../base/clock.ts';
-import type { Endpoint, NodeView } from '../model/member.ts';
-import type { SeenPeer } from '../discovery/discovery.ts';
-import type { OverlayPeer } from '../overlay/overlay-peers.ts';
+import type { Clock } from '../common/base/clock.ts';
+import type { Endpoint, NodeView } from '../common/model/member.ts';
+import type { SeenPeer } from '../network/discovery/discovery.ts';
+import type { OverlayPeer } from '../network/overlay/overlay-peers.ts';
 
 /** How long an announcement stays valid. */
 const HINT_TTL_MS = 600_000;

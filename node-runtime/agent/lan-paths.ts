@@ -1,8 +1,8 @@
 // Finds the LAN addresses at which a migration can reach another member without the overlay.
-import type { NodeView } from '../model/member.ts';
-import { PORTS } from '../model/ports.ts';
-import type { Overlay } from '../overlay/overlay.ts';
-import type { LanPath } from '../rpc/image-protocol.ts';
+import type { NodeView } from '../common/model/member.ts';
+import { PORTS } from '../common/model/ports.ts';
+import type { Overlay } from '../network/overlay/overlay.ts';
+import type { LanPath } from '../network/rpc/image-protocol.ts';
 
 /** Returns the lookup by overlay address. A member whose overlay endpoint is unknown has no addresses. */
 export function lanPaths(deps: {

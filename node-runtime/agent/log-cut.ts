@@ -1,6 +1,6 @@
 // Limits the size of the log files on a machine without a journal, where they are stored in RAM.
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
-import type { Clock } from '../base/clock.ts';
+import type { Clock } from '../common/base/clock.ts';
 
 const POLL_INTERVAL_MS = 60_000;
 const MAX_BYTES = 512 * 1024;

@@ -1,8 +1,8 @@
 // Starts the test of CRIU once the member has joined, so that it never delays joining, and announces the result.
-import type { MigrationSupport } from '../criu/migration-support.ts';
-import type { EventRing } from '../events/events.ts';
-import { migrationText } from '../display/migration-text.ts';
-import type { Phase } from '../model/status.ts';
+import type { MigrationSupport } from '../system/criu/migration-support.ts';
+import type { EventRing } from '../common/events/events.ts';
+import { migrationText } from '../common/display/migration-text.ts';
+import type { Phase } from '../common/model/status.ts';
 import type { Cluster } from './cluster.ts';
 
 interface MigrationTestDeps {

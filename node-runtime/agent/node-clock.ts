@@ -1,11 +1,11 @@
 // Keeps a node's wall clock synchronised with a head's.
-import type { Clock } from '../base/clock.ts';
-import { durationText } from '../base/duration.ts';
-import { messageOf } from '../base/errors.ts';
-import type { Log } from '../base/log.ts';
+import type { Clock } from '../common/base/clock.ts';
+import { durationText } from '../common/base/duration.ts';
+import { messageOf } from '../common/base/errors.ts';
+import type { Log } from '../common/base/log.ts';
 import { bestSample, type ClockSample, clockChange } from './core/clock-change.ts';
-import { isLiving, type NodeView } from '../model/member.ts';
-import type { Check } from '../model/status.ts';
+import { isLiving, type NodeView } from '../common/model/member.ts';
+import type { Check } from '../common/model/status.ts';
 import { MIN_SANE_CLOCK } from './member-status.ts';
 
 /** What the clock synchronisation needs. */

@@ -1,11 +1,11 @@
 // Opens the clients for other members, the network of jobs, and the servers of this home's files.
-import { startHomeKernel } from '../home-services/home-kernel.ts';
-import { UserLinks } from '../home-services/linux/user-links.ts';
-import { openJobNetwork } from '../job/linux/job-network.ts';
-import { PATHS } from '../model/paths.ts';
-import { OVERLAY_NAMESPACE } from '../overlay/overlay.ts';
-import { ImageClient } from '../rpc/image-client.ts';
-import { MemberClient } from '../rpc/member-client.ts';
+import { startHomeKernel } from '../jobs/home-services/home-kernel.ts';
+import { UserLinks } from '../jobs/home-services/linux/user-links.ts';
+import { openJobNetwork } from '../jobs/job/linux/job-network.ts';
+import { PATHS } from '../common/model/paths.ts';
+import { OVERLAY_NAMESPACE } from '../network/overlay/overlay.ts';
+import { ImageClient } from '../network/rpc/image-client.ts';
+import { MemberClient } from '../network/rpc/member-client.ts';
 import type { JobsDeps } from './jobs-deps.ts';
 import { lanPaths } from './lan-paths.ts';
 

@@ -1,20 +1,20 @@
 // Connects MigrationSupport to this machine: its CRIU binaries, the probe program and the state directory.
 import os from 'node:os';
 import path from 'node:path';
-import { type Abi } from '../model/architecture.ts';
-import type { Clock } from '../base/clock.ts';
-import { messageOf } from '../base/errors.ts';
-import type { Log } from '../base/log.ts';
-import { loadJobModules } from '../job/linux/job-modules.ts';
-import { CRIU_PROBE } from '../linux/native-program.ts';
-import { readText } from '../linux/read-text.ts';
-import { replaceFile } from '../linux/replace-file.ts';
-import { runCommand } from '../linux/run-command.ts';
-import { PATHS } from '../model/paths.ts';
-import { findInstalledCriu, type InstalledCriu } from '../criu/installed.ts';
-import { fillKernelCache } from '../criu/kernel-cache.ts';
-import { MigrationSupport } from '../criu/migration-support.ts';
-import { probeCriu } from '../criu/probe.ts';
+import { type Abi } from '../common/model/architecture.ts';
+import type { Clock } from '../common/base/clock.ts';
+import { messageOf } from '../common/base/errors.ts';
+import type { Log } from '../common/base/log.ts';
+import { loadJobModules } from '../jobs/job/linux/job-modules.ts';
+import { CRIU_PROBE } from '../system/linux/native-program.ts';
+import { readText } from '../system/linux/read-text.ts';
+import { replaceFile } from '../system/linux/replace-file.ts';
+import { runCommand } from '../system/linux/run-command.ts';
+import { PATHS } from '../common/model/paths.ts';
+import { findInstalledCriu, type InstalledCriu } from '../system/criu/installed.ts';
+import { fillKernelCache } from '../system/criu/kernel-cache.ts';
+import { MigrationSupport } from '../system/criu/migration-support.ts';
+import { probeCriu } from '../system/criu/probe.ts';
 
 /** What the agent supplies. */
 export interface MigrationSupportOptions {

@@ -1,11 +1,11 @@
 // Renders the status screen that a node shows on tty1, and keeps its file up to date.
-import type { Clock } from '../base/clock.ts';
-import { pollAfter } from '../base/paced-polls.ts';
-import { loadBars } from '../display/load-bars.ts';
-import { type NodeView, isLiving } from '../model/member.ts';
-import { nicStateText } from '../display/nic-text.ts';
-import type { Status } from '../model/status.ts';
-import { replaceFile } from '../linux/replace-file.ts';
+import type { Clock } from '../common/base/clock.ts';
+import { pollAfter } from '../common/base/paced-polls.ts';
+import { loadBars } from '../common/display/load-bars.ts';
+import { type NodeView, isLiving } from '../common/model/member.ts';
+import { nicStateText } from '../common/display/nic-text.ts';
+import type { Status } from '../common/model/status.ts';
+import { replaceFile } from '../system/linux/replace-file.ts';
 
 const ROWS = 20;
 const COLUMNS = 78;

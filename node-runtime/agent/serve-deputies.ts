@@ -1,16 +1,16 @@
 // Serves run.sock, on which the deputies of `plumpos run` and `plumpos resume` reach this member's home.
 import os from 'node:os';
 import path from 'node:path';
-import { resumeProgram } from '../checkpoint/resume-program.ts';
-import type { JobMounts } from '../home-services/job-mounts.ts';
-import type { Home } from '../home/core/home.ts';
-import { runProgram } from '../home/run-program.ts';
-import { innerRequest, makeOuter, type Process } from '../home/inner-jobs.ts';
-import type { Caller } from '../home/linux/caller.ts';
-import { type RunServerDeps, startRunServer } from '../home/run-server.ts';
-import { DatabaseUsers } from '../home/database-placement.ts';
-import type { HomeKernel } from '../model/guest-ops.ts';
-import { PATHS } from '../model/paths.ts';
+import { resumeProgram } from '../policy/checkpoint/resume-program.ts';
+import type { JobMounts } from '../jobs/home-services/job-mounts.ts';
+import type { Home } from '../jobs/home/core/home.ts';
+import { runProgram } from '../jobs/home/run-program.ts';
+import { innerRequest, makeOuter, type Process } from '../jobs/home/inner-jobs.ts';
+import type { Caller } from '../jobs/home/linux/caller.ts';
+import { type RunServerDeps, startRunServer } from '../jobs/home/run-server.ts';
+import { DatabaseUsers } from '../jobs/home/database-placement.ts';
+import type { HomeKernel } from '../common/model/guest-ops.ts';
+import { PATHS } from '../common/model/paths.ts';
 import type { JobsDeps } from './jobs-deps.ts';
 
 export async function serveDeputies(

@@ -1,10 +1,10 @@
 // Serves the API between members.
-import type { Home } from '../home/core/home.ts';
-import { discardedError, type HostRequestGuard } from '../host/core/host-request-guard.ts';
-import type { ImageReceiver } from '../model/guest-ops.ts';
-import type { GuestRef } from '../model/guest.ts';
-import { withFaults } from '../rpc/faults.ts';
-import { type MemberServerDeps, startMemberServer } from '../rpc/member-server.ts';
+import type { Home } from '../jobs/home/core/home.ts';
+import { discardedError, type HostRequestGuard } from '../jobs/host/core/host-request-guard.ts';
+import type { ImageReceiver } from '../common/model/guest-ops.ts';
+import type { GuestRef } from '../common/model/guest.ts';
+import { withFaults } from '../network/rpc/faults.ts';
+import { type MemberServerDeps, startMemberServer } from '../network/rpc/member-server.ts';
 import type { JobsDeps } from './jobs-deps.ts';
 import { lanPaths } from './lan-paths.ts';
 

@@ -1,10 +1,10 @@
 // Connects a head's history to its members, jobs and events.
 import path from 'node:path';
-import type { Clock } from '../base/clock.ts';
-import type { EventRing } from '../events/events.ts';
-import { History } from '../history/history.ts';
+import type { Clock } from '../common/base/clock.ts';
+import type { EventRing } from '../common/events/events.ts';
+import { History } from '../policy/history/history.ts';
 import type { Cluster } from './cluster.ts';
-import { hasEnded } from '../job/core/job-state.ts';
+import { hasEnded } from '../jobs/job/core/job-state.ts';
 
 /**
  * Starts recording in the state directory. It uses only what the agent already knows, and sends no request.

@@ -1,31 +1,31 @@
 // Wires up this member as a home: its journal, the watch on its deputies, and the capture of ordinary processes.
 import os from 'node:os';
 import path from 'node:path';
-import type { MemberBalance } from '../balance/member-balance.ts';
-import { textOf } from '../base/byte-text.ts';
-import { Copies, type CopiesDeps } from '../capture/copies.ts';
-import { Processes } from '../capture/processes.ts';
-import { JobMounts } from '../home-services/job-mounts.ts';
-import { Candidates } from '../home/candidates.ts';
-import type { CheckpointStore } from '../home/core/checkpoints/checkpoint-store.ts';
-import { Home } from '../home/core/home.ts';
-import { recordAfterReboot } from '../home/core/job-outcome.ts';
-import { JobFiles, readFormerAddresses } from '../home/journal.ts';
-import { memberFile } from '../home/member-file.ts';
-import { MachinePids } from '../home/linux/pid-space.ts';
-import { USER_FILES } from '../home/linux/user-files.ts';
-import { RelayFiles } from '../home/relay-files.ts';
-import type { HostRequestGuard } from '../host/core/host-request-guard.ts';
-import type { Job } from '../job/core/job.ts';
-import { newToken } from '../linux/new-token.ts';
-import type { HomeKernel } from '../model/guest-ops.ts';
-import type { MemberLoad } from '../model/guest.ts';
-import { PATHS } from '../model/paths.ts';
-import { withFaults } from '../rpc/faults.ts';
-import type { MemberClient } from '../rpc/member-client.ts';
+import type { MemberBalance } from '../policy/balance/member-balance.ts';
+import { textOf } from '../common/base/byte-text.ts';
+import { Copies, type CopiesDeps } from '../policy/capture/copies.ts';
+import { Processes } from '../policy/capture/processes.ts';
+import { JobMounts } from '../jobs/home-services/job-mounts.ts';
+import { Candidates } from '../jobs/home/candidates.ts';
+import type { CheckpointStore } from '../jobs/home/core/checkpoints/checkpoint-store.ts';
+import { Home } from '../jobs/home/core/home.ts';
+import { recordAfterReboot } from '../jobs/home/core/job-outcome.ts';
+import { JobFiles, readFormerAddresses } from '../jobs/home/journal.ts';
+import { memberFile } from '../jobs/home/member-file.ts';
+import { MachinePids } from '../jobs/home/linux/pid-space.ts';
+import { USER_FILES } from '../jobs/home/linux/user-files.ts';
+import { RelayFiles } from '../jobs/home/relay-files.ts';
+import type { HostRequestGuard } from '../jobs/host/core/host-request-guard.ts';
+import type { Job } from '../jobs/job/core/job.ts';
+import { newToken } from '../system/linux/new-token.ts';
+import type { HomeKernel } from '../common/model/guest-ops.ts';
+import type { MemberLoad } from '../common/model/guest.ts';
+import { PATHS } from '../common/model/paths.ts';
+import { withFaults } from '../network/rpc/faults.ts';
+import type { MemberClient } from '../network/rpc/member-client.ts';
 import type { JobsDeps } from './jobs-deps.ts';
-import { messageOf } from '../base/errors.ts';
-import { Deputies } from '../home/deputies.ts';
+import { messageOf } from '../common/base/errors.ts';
+import { Deputies } from '../jobs/home/deputies.ts';
 
 /** The services that a home works with. */
 interface HomePeers extends Pick<CopiesDeps, 'guests'> {

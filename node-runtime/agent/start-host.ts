@@ -1,16 +1,16 @@
 // Wires up this member as a host: its guests, its role and limits, and the guard on the requests of homes.
-import type { MemberBalance } from '../balance/member-balance.ts';
-import { withReservations } from '../balance/reserved-capacity.ts';
-import { Late } from '../base/late.ts';
-import { openCheckpoints } from '../checkpoint/open-checkpoints.ts';
-import { HostLiveness } from '../home/core/host-liveness.ts';
-import { HostRequestGuard } from '../host/core/host-request-guard.ts';
-import { guestMoves } from '../host/guest-moves.ts';
-import { startGuests } from '../host/start-guests.ts';
-import type { HomeOps, ImageReceiver } from '../model/guest-ops.ts';
-import { PATHS } from '../model/paths.ts';
-import type { MemoryGuard } from '../pools/core/memory-guard.ts';
-import { withFaults } from '../rpc/faults.ts';
+import type { MemberBalance } from '../policy/balance/member-balance.ts';
+import { withReservations } from '../policy/balance/reserved-capacity.ts';
+import { Late } from '../common/base/late.ts';
+import { openCheckpoints } from '../policy/checkpoint/open-checkpoints.ts';
+import { HostLiveness } from '../jobs/home/core/host-liveness.ts';
+import { HostRequestGuard } from '../jobs/host/core/host-request-guard.ts';
+import { guestMoves } from '../jobs/host/guest-moves.ts';
+import { startGuests } from '../jobs/host/start-guests.ts';
+import type { HomeOps, ImageReceiver } from '../common/model/guest-ops.ts';
+import { PATHS } from '../common/model/paths.ts';
+import type { MemoryGuard } from '../policy/pools/core/memory-guard.ts';
+import { withFaults } from '../network/rpc/faults.ts';
 import type { JobsDeps } from './jobs-deps.ts';
 import type { Connections } from './open-connections.ts';
 import { memberFileOf } from './start-home.ts';

@@ -1,8 +1,8 @@
 // Chooses the NIC service for this kind of member.
-import { runCommand } from '../linux/run-command.ts';
-import { PATHS } from '../model/paths.ts';
-import { Nics, type NicsDeps } from '../nic/nics.ts';
-import { ObservedNics } from '../nic/observed-nics.ts';
+import { runCommand } from '../system/linux/run-command.ts';
+import { PATHS } from '../common/model/paths.ts';
+import { Nics, type NicsDeps } from '../network/nic/nics.ts';
+import { ObservedNics } from '../network/nic/observed-nics.ts';
 
 /** A node configures its NICs. A head only observes them, because its own system manages the network. */
 export function startNics(

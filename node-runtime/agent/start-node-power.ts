@@ -1,19 +1,19 @@
 // Wires up what this member does when another one asks it to switch off or reboot, or its battery runs out.
 import { existsSync, readdirSync } from 'node:fs';
-import { messageOf } from '../base/errors.ts';
-import type { Home } from '../home/core/home.ts';
-import { LOCKED } from '../home/core/placement.ts';
-import type { Guests } from '../host/guests.ts';
-import { hasEnded } from '../job/core/job-state.ts';
-import { runCommand } from '../linux/run-command.ts';
-import { SCRATCH } from '../mfs/shares.ts';
-import type { GuestRef } from '../model/guest.ts';
-import type { SweepReport } from '../model/job.ts';
-import { NodePower } from '../power/core/node-power.ts';
-import { Condition, type ConditionDeps } from '../power/core/condition.ts';
-import { readBattery } from '../power/linux/battery.ts';
-import { readSensors } from '../power/linux/sensors.ts';
-import { bootRisks } from '../power/linux/boot-risks.ts';
+import { messageOf } from '../common/base/errors.ts';
+import type { Home } from '../jobs/home/core/home.ts';
+import { LOCKED } from '../jobs/home/core/placement.ts';
+import type { Guests } from '../jobs/host/guests.ts';
+import { hasEnded } from '../jobs/job/core/job-state.ts';
+import { runCommand } from '../system/linux/run-command.ts';
+import { SCRATCH } from '../jobs/mfs/shares.ts';
+import type { GuestRef } from '../common/model/guest.ts';
+import type { SweepReport } from '../common/model/job.ts';
+import { NodePower } from '../policy/power/core/node-power.ts';
+import { Condition, type ConditionDeps } from '../policy/power/core/condition.ts';
+import { readBattery } from '../policy/power/linux/battery.ts';
+import { readSensors } from '../policy/power/linux/sensors.ts';
+import { bootRisks } from '../policy/power/linux/boot-risks.ts';
 import type { JobsDeps } from './jobs-deps.ts';
 
 /** Only a node's root file system has this script. */

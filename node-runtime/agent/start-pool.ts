@@ -1,20 +1,20 @@
 // Connects this member's role and limits to its guests, its input devices and its own jobs.
 import os from 'node:os';
-import { nodeLoad } from '../balance/core/node-load.ts';
-import type { MemberBalance } from '../balance/member-balance.ts';
-import { messageOf } from '../base/errors.ts';
-import type { Home } from '../home/core/home.ts';
-import type { Guests } from '../host/guests.ts';
-import type { HomeOps } from '../model/guest-ops.ts';
-import { GUESTS_FOLDER } from '../model/guest-paths.ts';
-import { PATHS } from '../model/paths.ts';
-import { homeRoleBlocker } from '../model/roles.ts';
-import { guardMemory } from '../pools/guard-memory.ts';
-import { InputDevices } from '../pools/linux/input-devices.ts';
-import { startThawWatchdog } from '../pools/linux/thaw-watchdog.ts';
-import { Pool } from '../pools/pool.ts';
+import { nodeLoad } from '../policy/balance/core/node-load.ts';
+import type { MemberBalance } from '../policy/balance/member-balance.ts';
+import { messageOf } from '../common/base/errors.ts';
+import type { Home } from '../jobs/home/core/home.ts';
+import type { Guests } from '../jobs/host/guests.ts';
+import type { HomeOps } from '../common/model/guest-ops.ts';
+import { GUESTS_FOLDER } from '../common/model/guest-paths.ts';
+import { PATHS } from '../common/model/paths.ts';
+import { homeRoleBlocker } from '../common/model/roles.ts';
+import { guardMemory } from '../policy/pools/guard-memory.ts';
+import { InputDevices } from '../policy/pools/linux/input-devices.ts';
+import { startThawWatchdog } from '../policy/pools/linux/thaw-watchdog.ts';
+import { Pool } from '../policy/pools/pool.ts';
 import type { JobsDeps } from './jobs-deps.ts';
-import { moveOf } from '../job/core/job.ts';
+import { moveOf } from '../jobs/job/core/job.ts';
 
 export function startPool(deps: JobsDeps, guests: Pick<Guests, 'all'>, homeOf: (member: string) => HomeOps): Pool {
   return new Pool({

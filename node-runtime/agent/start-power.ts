@@ -1,15 +1,15 @@
 // Wires up the local API of `plumpos off`, `plumpos reboot` and `plumpos wake`.
-import type { Clock } from '../base/clock.ts';
-import { PlumpError } from '../base/errors.ts';
-import type { Log } from '../base/log.ts';
-import { pollAfter } from '../base/paced-polls.ts';
-import { type NodeView, withoutPredecessors } from '../model/member.ts';
-import type { PowerApi } from '../model/power.ts';
-import { chooseTargets, wakeTargets } from '../power/core/known-nodes.ts';
-import { switchNodes } from '../power/core/switch-nodes.ts';
-import { directPowerAt } from '../power/direct-power.ts';
-import { sendMagicPackets } from '../power/linux/magic-packets.ts';
-import { NodeMemory } from '../power/node-memory.ts';
+import type { Clock } from '../common/base/clock.ts';
+import { PlumpError } from '../common/base/errors.ts';
+import type { Log } from '../common/base/log.ts';
+import { pollAfter } from '../common/base/paced-polls.ts';
+import { type NodeView, withoutPredecessors } from '../common/model/member.ts';
+import type { PowerApi } from '../common/model/power.ts';
+import { chooseTargets, wakeTargets } from '../policy/power/core/known-nodes.ts';
+import { switchNodes } from '../policy/power/core/switch-nodes.ts';
+import { directPowerAt } from '../policy/power/direct-power.ts';
+import { sendMagicPackets } from '../policy/power/linux/magic-packets.ts';
+import { NodeMemory } from '../policy/power/node-memory.ts';
 import type { NicSource } from './cluster-session.ts';
 import type { Cluster } from './cluster.ts';
 
@@ -66,7 +66,7 @@ export function startPower({ isHead, stateDirectory, cluster, nics, clock, log }
 }
 
 async function isServing(): Promise<boolean> {
-  const { readBootRecord } = await import('../admit/boot-record-socket.ts');
+  const { readBootRecord } = await import('../network/admit/boot-record-socket.ts');
   return await readBootRecord().then(
     () => true,
     () => false,

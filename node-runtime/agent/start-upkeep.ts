@@ -1,17 +1,17 @@
 // Starts the small services that keep this machine fit for its jobs: the relay's address, disks, tunnels and sleep.
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import type { Home } from '../home/core/home.ts';
-import { DiskWatch } from '../home/disk-watch.ts';
-import { sweepTunnels } from '../home/sweep-tunnels.ts';
-import type { Guests } from '../host/guests.ts';
-import { moveOf } from '../job/core/job.ts';
-import { hasEnded } from '../job/core/job-state.ts';
-import { mountsAtLastChange } from '../linux/mount-table.ts';
-import { runCommand } from '../linux/run-command.ts';
-import { isOnBattery, openInhibitor, StayAwake } from '../linux/stay-awake.ts';
-import { PATHS } from '../model/paths.ts';
-import { PORTS } from '../model/ports.ts';
+import type { Home } from '../jobs/home/core/home.ts';
+import { DiskWatch } from '../jobs/home/disk-watch.ts';
+import { sweepTunnels } from '../jobs/home/sweep-tunnels.ts';
+import type { Guests } from '../jobs/host/guests.ts';
+import { moveOf } from '../jobs/job/core/job.ts';
+import { hasEnded } from '../jobs/job/core/job-state.ts';
+import { mountsAtLastChange } from '../system/linux/mount-table.ts';
+import { runCommand } from '../system/linux/run-command.ts';
+import { isOnBattery, openInhibitor, StayAwake } from '../system/linux/stay-awake.ts';
+import { PATHS } from '../common/model/paths.ts';
+import { PORTS } from '../common/model/ports.ts';
 import type { JobsDeps } from './jobs-deps.ts';
 import { recallOnRoleChange } from './start-pool.ts';
 

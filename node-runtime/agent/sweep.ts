@@ -1,10 +1,10 @@
 // Migrates many jobs at once, for `plumpos ctl expel` and `plumpos ctl bring`.
 import pLimit from 'p-limit';
-import { messageOf } from '../base/errors.ts';
-import type { Home } from '../home/core/home.ts';
-import type { HostOps } from '../model/guest-ops.ts';
-import type { Stayed, SweepReport } from '../model/job.ts';
-import type { MemberClient } from '../rpc/member-client.ts';
+import { messageOf } from '../common/base/errors.ts';
+import type { Home } from '../jobs/home/core/home.ts';
+import type { HostOps } from '../common/model/guest-ops.ts';
+import type { Stayed, SweepReport } from '../common/model/job.ts';
+import type { MemberClient } from '../network/rpc/member-client.ts';
 
 const MAX_CONCURRENT_MOVES = 4;
 

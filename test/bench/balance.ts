@@ -1,10 +1,10 @@
 // `plumpos bench balance`: prints the balancing tables of docs/performance.md.
 import { cpus, loadavg } from 'node:os';
-import { messageOf } from '#runtime/base/errors.ts';
-import { playMosix, playPlumpos } from '#runtime/balance/simulator/play.ts';
-import type { Scenario } from '#runtime/balance/simulator/scenario.ts';
-import { allOnOne, SCENARIOS } from '#runtime/balance/simulator/scenarios.ts';
-import type { SimResult } from '#runtime/balance/simulator/sim-result.ts';
+import { messageOf } from '#runtime/common/base/errors.ts';
+import { playMosix, playPlumpos } from '#runtime/policy/balance/simulator/play.ts';
+import type { Scenario } from '#runtime/policy/balance/simulator/scenario.ts';
+import { allOnOne, SCENARIOS } from '#runtime/policy/balance/simulator/scenarios.ts';
+import type { SimResult } from '#runtime/policy/balance/simulator/sim-result.ts';
 import { cpu } from './balance/cpu.ts';
 import { detection } from './balance/detection.ts';
 import { makespan } from './balance/makespan.ts';

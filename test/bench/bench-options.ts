@@ -1,8 +1,8 @@
 // Parses the command line of a benchmark.
-import { runProgram } from '#runtime/cli/cli.ts';
-import type { OptionTable, Values } from '#runtime/cli/options.ts';
-import { defineVerb } from '#runtime/cli/verb.ts';
-import { VERSION } from '#runtime/base/version.ts';
+import { runProgram } from '#runtime/common/cli/cli.ts';
+import type { OptionTable, Values } from '#runtime/common/cli/options.ts';
+import { defineVerb } from '#runtime/common/cli/verb.ts';
+import { VERSION } from '#runtime/common/base/version.ts';
 import { scriptIo } from '../helpers/script-io.ts';
 
 /** A benchmark's help text and options. */

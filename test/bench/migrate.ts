@@ -1,5 +1,5 @@
 // `plumpos bench migrate`: compares migration times with bare CRIU and with podman in one lab.
-import { messageOf, PlumpError } from '#runtime/base/errors.ts';
+import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
 import { parseBenchOptions } from './bench-options.ts';
 import { printHeader, printPairs } from './comparison.ts';
 import { HeadsLab } from './heads-lab.ts';

@@ -5,12 +5,12 @@ import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { endsWithUs } from '#builder/host/ends-with-us.ts';
-import { systemClock } from '#runtime/base/clock.ts';
-import { AutoCapture } from '#runtime/capture/auto-capture.ts';
-import { inspect } from '#runtime/capture/inspect.ts';
-import { ProcessList } from '#runtime/capture/process-list.ts';
-import { processFiles } from '#runtime/hpc/core/job-files.ts';
-import { HpcDirectory } from '#runtime/hpc/hpc-directory.ts';
+import { systemClock } from '#runtime/common/base/clock.ts';
+import { AutoCapture } from '#runtime/policy/capture/auto-capture.ts';
+import { inspect } from '#runtime/policy/capture/inspect.ts';
+import { ProcessList } from '#runtime/policy/capture/process-list.ts';
+import { processFiles } from '#runtime/agent/hpc/core/job-files.ts';
+import { HpcDirectory } from '#runtime/agent/hpc/hpc-directory.ts';
 import { parseBenchOptions } from './bench-options.ts';
 import { hostText } from './host-text.ts';
 

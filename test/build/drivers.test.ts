@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
 import { openTools } from '#builder/host/open-tools.ts';
-import type { Manifest } from '#runtime/model/manifest.ts';
+import type { Manifest } from '#runtime/common/model/manifest.ts';
 import { finalFolder } from '../helpers/boots.ts';
 import { largeTmp } from '#builder/host/large-tmp.ts';
 

@@ -1,11 +1,11 @@
 // Fuzzes the decoders for DHCP replies, ARP packets and the output of busybox's DHCP client.
 import test from 'ava';
-import { PlumpError } from '#runtime/base/errors.ts';
-import type { LeaseTerms } from '#runtime/model/dhcp.ts';
-import { isHostAddress } from '#runtime/model/ipv4.ts';
-import { arpAnnouncement, arpConflict, arpProbe, arpUses } from '#runtime/nic/wire/arp.ts';
-import { decodeReply } from '#runtime/nic/wire/codec.ts';
-import { UdhcpcReader } from '#runtime/nic/wire/udhcpc-event.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import type { LeaseTerms } from '#runtime/common/model/dhcp.ts';
+import { isHostAddress } from '#runtime/common/model/ipv4.ts';
+import { arpAnnouncement, arpConflict, arpProbe, arpUses } from '#runtime/network/nic/wire/arp.ts';
+import { decodeReply } from '#runtime/network/nic/wire/codec.ts';
+import { UdhcpcReader } from '#runtime/network/nic/wire/udhcpc-event.ts';
 import { dhcpReply, dotted } from '../helpers/dhcp-reply.ts';
 import { startFuzz } from '../helpers/fuzz.ts';
 

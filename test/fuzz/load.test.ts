@@ -1,7 +1,7 @@
 import test from 'ava';
-import { PlumpError } from '#runtime/base/errors.ts';
-import { ENTRY_FIELDS, type LoadMessage, OFFER } from '#runtime/model/load-message.ts';
-import { decodeLoad, encodeLoad, type HandleBook } from '#runtime/balance/wire/datagram.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import { ENTRY_FIELDS, type LoadMessage, OFFER } from '#runtime/common/model/load-message.ts';
+import { decodeLoad, encodeLoad, type HandleBook } from '#runtime/policy/balance/wire/datagram.ts';
 import { BalanceRoom, jobFacts } from '../helpers/balance-room.ts';
 import { startFuzz } from '../helpers/fuzz.ts';
 

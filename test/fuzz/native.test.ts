@@ -12,22 +12,22 @@ import { PREPROCESSOR_FLAGS } from '#builder/steps/c-programs.ts';
 const SECONDS_PER_TARGET = 5;
 const SOURCES = [
   'test/fixtures/fuzz/*.c',
-  'node-runtime/native/*.c',
+  'node-runtime/system/native/*.c',
   'node-runtime/jobs/homefs/**/!(main).c',
-  'node-runtime/job/native/relay/route.c',
-  'node-runtime/host/native/shim/{spec,tasks,inject}.c',
-  'node-runtime/home/native/plumpos/!(main).c',
+  'node-runtime/jobs/job/native/relay/route.c',
+  'node-runtime/jobs/host/native/shim/{spec,tasks,inject}.c',
+  'node-runtime/jobs/home/native/plumpos/!(main).c',
 ];
 /** The /mfs client needs a program of its own, because many of its symbols are also those of homefs. */
 const MFS_SOURCES = [
   'test/fixtures/fuzz/{main,mfs/*}.c',
-  'node-runtime/native/{clock,io,records,text}.c',
-  'node-runtime/mfs/native/mfs/!(main).c',
+  'node-runtime/system/native/{clock,io,records,text}.c',
+  'node-runtime/jobs/mfs/native/mfs/!(main).c',
 ];
 const GUARD_SOURCES = [
   'test/fixtures/fuzz/{main,guard/*}.c',
-  'node-runtime/native/{,tracing/}*.c',
-  'node-runtime/host/native/guard/!(main|mirror).c',
+  'node-runtime/system/native/{,tracing/}*.c',
+  'node-runtime/jobs/host/native/guard/!(main|mirror).c',
 ];
 const root = path.resolve(import.meta.dirname, '../..');
 const directory = mkdtempSync('/dev/shm/plumpos-fuzz-');

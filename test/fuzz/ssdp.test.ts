@@ -1,13 +1,13 @@
 // Fuzzes the SSDP verifier and decoder.
 import test from 'ava';
-import { PlumpError } from '#runtime/base/errors.ts';
-import { deriveKey } from '#runtime/model/derive-key.ts';
-import { MAX_ENDPOINTS, SERVICE } from '#runtime/discovery/wire/announcement.ts';
-import { decodeAnnouncement } from '#runtime/discovery/wire/decode.ts';
-import { RateLimiter } from '#runtime/discovery/wire/rate-limiter.ts';
-import { ReplayTable } from '#runtime/discovery/wire/replay-table.ts';
-import { isSignedWith, sign } from '#runtime/discovery/wire/signature.ts';
-import { noCounts, verify } from '#runtime/discovery/wire/verifier.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import { deriveKey } from '#runtime/common/model/derive-key.ts';
+import { MAX_ENDPOINTS, SERVICE } from '#runtime/network/discovery/wire/announcement.ts';
+import { decodeAnnouncement } from '#runtime/network/discovery/wire/decode.ts';
+import { RateLimiter } from '#runtime/network/discovery/wire/rate-limiter.ts';
+import { ReplayTable } from '#runtime/network/discovery/wire/replay-table.ts';
+import { isSignedWith, sign } from '#runtime/network/discovery/wire/signature.ts';
+import { noCounts, verify } from '#runtime/network/discovery/wire/verifier.ts';
 import { startFuzz } from '../helpers/fuzz.ts';
 import { announcementLines, signedMessage } from '../helpers/ssdp-message.ts';
 

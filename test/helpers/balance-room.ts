@@ -1,10 +1,10 @@
 // A cluster of pure balancers on a virtual clock, for tests of the algorithm.
-import { Balancer } from '#runtime/balance/core/balancer.ts';
-import type { BalanceHost } from '#runtime/balance/core/balance-host.ts';
-import type { JobFacts } from '#runtime/balance/core/job-choice.ts';
-import { BALANCE, type BalanceSettings } from '#runtime/balance/core/settings.ts';
-import type { Handle, LoadMessage } from '#runtime/model/load-message.ts';
-import { seededRandom } from '#runtime/base/seeded-random.ts';
+import { Balancer } from '#runtime/policy/balance/core/balancer.ts';
+import type { BalanceHost } from '#runtime/policy/balance/core/balance-host.ts';
+import type { JobFacts } from '#runtime/policy/balance/core/job-choice.ts';
+import { BALANCE, type BalanceSettings } from '#runtime/policy/balance/core/settings.ts';
+import type { Handle, LoadMessage } from '#runtime/common/model/load-message.ts';
+import { seededRandom } from '#runtime/common/base/seeded-random.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
 /** Returns a CPU-bound job without hints or restrictions. */

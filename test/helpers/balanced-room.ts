@@ -1,11 +1,11 @@
 // Real MemberBalance instances on top of an in-memory home and hosts, driven by a virtual clock.
-import { type Knobs, OPEN_KNOBS } from '#runtime/balance/core/knobs.ts';
-import { DECAY, type Decay } from '#runtime/model/decay.ts';
-import type { Job } from '#runtime/job/core/job.ts';
-import { makeLog } from '#runtime/base/log.ts';
-import { type GuestReading, guestKey } from '#runtime/balance/guest-readings.ts';
-import { MemberBalance } from '#runtime/balance/member-balance.ts';
-import { withReservations } from '#runtime/balance/reserved-capacity.ts';
+import { type Knobs, OPEN_KNOBS } from '#runtime/policy/balance/core/knobs.ts';
+import { DECAY, type Decay } from '#runtime/common/model/decay.ts';
+import type { Job } from '#runtime/jobs/job/core/job.ts';
+import { makeLog } from '#runtime/common/base/log.ts';
+import { type GuestReading, guestKey } from '#runtime/policy/balance/guest-readings.ts';
+import { MemberBalance } from '#runtime/policy/balance/member-balance.ts';
+import { withReservations } from '#runtime/policy/balance/reserved-capacity.ts';
 import type { MemoryGuest } from './move-room/memory-guest.ts';
 import type { MemoryHost } from './move-room/memory-host.ts';
 import { MoveRoom } from './move-room/move-room.ts';

@@ -1,7 +1,7 @@
 // Reads a lab's packet capture and classifies its frames.
 
 import { readFileSync } from 'node:fs';
-import { isSignedWith } from '#runtime/discovery/wire/signature.ts';
+import { isSignedWith } from '#runtime/network/discovery/wire/signature.ts';
 
 /** Yields the frames of a pcap file from builder/lab/switch. An incomplete last frame is skipped. */
 export function* framesOf(file: string): Generator<Buffer> {

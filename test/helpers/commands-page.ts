@@ -1,8 +1,8 @@
 // Generates docs/commands.md from the option tables of the commands.
 
-import { isSetInColumns, optionName, optionText, otherNames, usageOf } from '#runtime/cli/help.ts';
-import { COMMON_OPTIONS } from '#runtime/cli/options.ts';
-import type { Verb } from '#runtime/cli/verb.ts';
+import { isSetInColumns, optionName, optionText, otherNames, usageOf } from '#runtime/common/cli/help.ts';
+import { COMMON_OPTIONS } from '#runtime/common/cli/options.ts';
+import type { Verb } from '#runtime/common/cli/verb.ts';
 
 const HEAD = `# Commands
 

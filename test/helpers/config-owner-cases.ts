@@ -1,6 +1,6 @@
 // The cases in which the C and the TypeScript reader must agree on whether plumpos.config.json is obeyed.
 import type { ExecutionContext } from 'ava';
-import { shellWord } from '#runtime/base/shell-word.ts';
+import { shellWord } from '#runtime/common/base/shell-word.ts';
 import type { Ended } from './room-command.ts';
 
 const ALICE = 1234;

@@ -1,5 +1,5 @@
 // The header that every CRIU image starts with, for tests.
 
-import { imageOf } from '#runtime/criu/wire/encode.ts';
+import { imageOf } from '#runtime/system/criu/wire/encode.ts';
 
 export const CRIU_HEAD = imageOf(0, []);

@@ -1,5 +1,5 @@
 // The record of an ended job for tests.
-import type { EndedJob } from '#runtime/model/history.ts';
+import type { EndedJob } from '#runtime/common/model/history.ts';
 
 export function endedJob(changes: Partial<EndedJob> & Pick<EndedJob, 'time'>): EndedJob {
   return {

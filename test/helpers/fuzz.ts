@@ -1,6 +1,6 @@
 // Seeded random data and mutations for fuzz tests.
 
-import { seededRandom } from '#runtime/base/seeded-random.ts';
+import { seededRandom } from '#runtime/common/base/seeded-random.ts';
 
 /** The random source of one run. Print `seed`, so that PLUMPOS_SEED=… can repeat the run. */
 export interface Fuzz {

@@ -2,13 +2,13 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
-import { adaptRecords, guardRecords } from '#runtime/host/core/guard-request.ts';
-import { guardOf, type GuardState, signalGuard } from '#runtime/host/guard/guard-state.ts';
-import { decodeCpuid } from '#runtime/linux/cpuid.ts';
-import { readText } from '#runtime/linux/read-text.ts';
-import { missingFeatures } from '#runtime/model/cpu-compatibility.ts';
-import type { Guarding } from '#runtime/model/cpu-rules.ts';
-import type { GuestPaths } from '#runtime/model/guest-paths.ts';
+import { adaptRecords, guardRecords } from '#runtime/jobs/host/core/guard-request.ts';
+import { guardOf, type GuardState, signalGuard } from '#runtime/jobs/host/guard/guard-state.ts';
+import { decodeCpuid } from '#runtime/system/linux/cpuid.ts';
+import { readText } from '#runtime/system/linux/read-text.ts';
+import { missingFeatures } from '#runtime/common/model/cpu-compatibility.ts';
+import type { Guarding } from '#runtime/common/model/cpu-rules.ts';
+import type { GuestPaths } from '#runtime/common/model/guest-paths.ts';
 import { until } from './plain-process.ts';
 import { type CpuName, realCpu } from './real-cpus.ts';
 

@@ -25,7 +25,7 @@ const create = (name: string) => request(35, ROOT, 0o102, 0o644, 0, 0, name);
 const lock = (opcode: number, owner: bigint, flags: number) =>
   request(opcode, FIRST, 0n, owner, 128n, 128n, 1, 0, flags, 0);
 
-/** The ioctls of native/homefs-calls.h, with an argument of zeros. */
+/** The ioctls of system/native/homefs-calls.h, with an argument of zeros. */
 const call = (number: number, bytes: number) =>
   request(39, FIRST, 0n, 0, 0xc000_7000 + (bytes << 16) + number, 0n, bytes, bytes, ...Array(bytes / 8).fill(0n));
 
@@ -58,7 +58,7 @@ export const SERVER_CORPUS = [
   ],
 ].map((frames) => Buffer.concat(frames));
 
-/** A call of native/share-calls.h. The body consists of u32 values. */
+/** A call of system/native/share-calls.h. The body consists of u32 values. */
 function shareCall(opcode: number, handle: bigint, body: readonly number[], path = '', data = ''): Buffer {
   const padded = Array.from({ length: 22 }, (_, index) => body[index] ?? 0);
   return frame(1, 7n, handle, 0n, opcode, 0, ...padded, path, data);

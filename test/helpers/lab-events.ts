@@ -1,5 +1,5 @@
 // Reads the events of the lab's head.
-import type { ClusterEvent } from '#runtime/model/event.ts';
+import type { ClusterEvent } from '#runtime/common/model/event.ts';
 import type { LabUnderTest } from './lab.ts';
 
 /** The sequence number of the head's latest event. */

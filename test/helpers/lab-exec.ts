@@ -3,7 +3,7 @@
 
 import { text } from 'node:stream/consumers';
 import { attachLab } from '#builder/lab/control/control-client.ts';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 
 /** The exit status and output of a program. */
 export interface Ended {

@@ -1,14 +1,14 @@
 // The real balancer for a cluster of one. It measures the jobs, and ignores all other load on this machine.
-import { OPEN_KNOBS } from '#runtime/balance/core/knobs.ts';
-import { BALANCE } from '#runtime/balance/core/settings.ts';
-import { readGuests } from '#runtime/balance/guest-readings.ts';
-import { cpuTimes } from '#runtime/balance/linux/cpu-times.ts';
-import { MemberBalance } from '#runtime/balance/member-balance.ts';
-import type { Clock } from '#runtime/base/clock.ts';
-import type { Log } from '#runtime/base/log.ts';
-import type { Guest } from '#runtime/host/guest.ts';
-import { DECAY } from '#runtime/model/decay.ts';
-import type { NodeView } from '#runtime/model/member.ts';
+import { OPEN_KNOBS } from '#runtime/policy/balance/core/knobs.ts';
+import { BALANCE } from '#runtime/policy/balance/core/settings.ts';
+import { readGuests } from '#runtime/policy/balance/guest-readings.ts';
+import { cpuTimes } from '#runtime/policy/balance/linux/cpu-times.ts';
+import { MemberBalance } from '#runtime/policy/balance/member-balance.ts';
+import type { Clock } from '#runtime/common/base/clock.ts';
+import type { Log } from '#runtime/common/base/log.ts';
+import type { Guest } from '#runtime/jobs/host/guest.ts';
+import { DECAY } from '#runtime/common/model/decay.ts';
+import type { NodeView } from '#runtime/common/model/member.ts';
 
 export function loneBalance(self: NodeView, cpus: number, guests: () => readonly Guest[], clock: Clock, log: Log) {
   // A queued job normally starts after 30 s even without a slot. An emulated PC can take that long to list it twice.

@@ -1,13 +1,13 @@
 // The capture service for test/fixtures/lone-agent.ts, with the fault points of test bundles switched on.
-import { Copies, type CopiesDeps } from '#runtime/capture/copies.ts';
-import { Processes, type ProcessesDeps } from '#runtime/capture/processes.ts';
-import { JobMounts } from '#runtime/home-services/job-mounts.ts';
-import type { Home } from '#runtime/home/core/home.ts';
-import type { JobFiles } from '#runtime/home/journal.ts';
-import { machineLoad } from '#runtime/linux/load.ts';
-import type { HomeKernel } from '#runtime/model/guest-ops.ts';
-import type { NodeView } from '#runtime/model/member.ts';
-import { withFaults } from '#runtime/rpc/faults.ts';
+import { Copies, type CopiesDeps } from '#runtime/policy/capture/copies.ts';
+import { Processes, type ProcessesDeps } from '#runtime/policy/capture/processes.ts';
+import { JobMounts } from '#runtime/jobs/home-services/job-mounts.ts';
+import type { Home } from '#runtime/jobs/home/core/home.ts';
+import type { JobFiles } from '#runtime/jobs/home/journal.ts';
+import { machineLoad } from '#runtime/system/linux/load.ts';
+import type { HomeKernel } from '#runtime/common/model/guest-ops.ts';
+import type { NodeView } from '#runtime/common/model/member.ts';
+import { withFaults } from '#runtime/network/rpc/faults.ts';
 
 interface LoneCaptureDeps
   extends Pick<CopiesDeps, 'guests'>,

@@ -1,14 +1,14 @@
 // Makes the jobs of test/fixtures/lone-agent.ts use this machine's files through a real homefs server and client.
 // A job with WITHOUT_HOMEFS=1 gets bind mounts instead, like one that starts at home and may leave.
 import path from 'node:path';
-import type { Clock } from '#runtime/base/clock.ts';
-import type { Log } from '#runtime/base/log.ts';
-import { FileServers } from '#runtime/home-services/file-servers.ts';
-import { PassableMounts } from '#runtime/home-services/passable-mounts.ts';
-import type { JobNetwork } from '#runtime/job/linux/job-network.ts';
-import { runCommand } from '#runtime/linux/run-command.ts';
-import type { HostOps } from '#runtime/model/guest-ops.ts';
-import { PATHS } from '#runtime/model/paths.ts';
+import type { Clock } from '#runtime/common/base/clock.ts';
+import type { Log } from '#runtime/common/base/log.ts';
+import { FileServers } from '#runtime/jobs/home-services/file-servers.ts';
+import { PassableMounts } from '#runtime/jobs/home-services/passable-mounts.ts';
+import type { JobNetwork } from '#runtime/jobs/job/linux/job-network.ts';
+import { runCommand } from '#runtime/system/linux/run-command.ts';
+import type { HostOps } from '#runtime/common/model/guest-ops.ts';
+import { PATHS } from '#runtime/common/model/paths.ts';
 
 export async function loneHomefs({ namespace, self }: JobNetwork, clock: Clock, log: Log) {
   const script = `ip link set lo up; ip address replace ${self} dev lo nodad`;

@@ -1,11 +1,11 @@
 // Simulates a cluster of membership instances on an in-memory network with a virtual clock.
-import type { Clock } from '#runtime/base/clock.ts';
-import { Membership } from '#runtime/membership/core/membership.ts';
-import type { MembershipEvent } from '#runtime/membership/core/membership-event.ts';
-import { LAN, type Settings } from '#runtime/membership/core/settings.ts';
-import type { Message, Update } from '#runtime/model/gossip-message.ts';
-import { type MemberEntry, type MemberState, PROTOCOL } from '#runtime/model/member.ts';
-import { seededRandom } from '#runtime/base/seeded-random.ts';
+import type { Clock } from '#runtime/common/base/clock.ts';
+import { Membership } from '#runtime/network/membership/core/membership.ts';
+import type { MembershipEvent } from '#runtime/network/membership/core/membership-event.ts';
+import { LAN, type Settings } from '#runtime/network/membership/core/settings.ts';
+import type { Message, Update } from '#runtime/common/model/gossip-message.ts';
+import { type MemberEntry, type MemberState, PROTOCOL } from '#runtime/common/model/member.ts';
+import { seededRandom } from '#runtime/common/base/seeded-random.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
 /** Returns the entry of a made-up member. */

@@ -1,5 +1,5 @@
 // A disk in memory that can lose power after any operation, and then keeps only what it must or all that it may.
-import type { Disk } from '#runtime/checkpoint/disk.ts';
+import type { Disk } from '#runtime/policy/checkpoint/disk.ts';
 
 interface File {
   bytes: Buffer;

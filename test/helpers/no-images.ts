@@ -1,5 +1,5 @@
 // The image settings of a member server whose test expects no images.
-import type { ImageServerDeps } from '#runtime/rpc/image-server.ts';
+import type { ImageServerDeps } from '#runtime/network/rpc/image-server.ts';
 
 const unexpected = () => Promise.reject(new Error('this test expects no images'));
 

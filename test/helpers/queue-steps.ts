@@ -1,5 +1,5 @@
 // Submits, lists and ends the jobs of a BalancedRoom's home.
-import { hasEnded } from '#runtime/job/core/job-state.ts';
+import { hasEnded } from '#runtime/jobs/job/core/job-state.ts';
 import type { BalancedRoom } from './balanced-room.ts';
 import type { Program } from './move-room/start-request.ts';
 

@@ -1,9 +1,9 @@
 // Eleven real CPUs for the tests of the migration rules. The flags are those of the /proc/cpuinfo files in
 // github.com/archspec/archspec-json (tests/targets). Those files have no XSAVE layout, so it is derived from the flags.
 import { type CpuLevel, cpuLevelArgument } from '#builder/plan/cpu-level.ts';
-import { decodeCpuid } from '#runtime/linux/cpuid.ts';
-import type { CpuFacts } from '#runtime/model/cpu-compatibility.ts';
-import { CPU_FEATURES } from '#runtime/model/cpu-flags.ts';
+import { decodeCpuid } from '#runtime/system/linux/cpuid.ts';
+import type { CpuFacts } from '#runtime/common/model/cpu-compatibility.ts';
+import { CPU_FEATURES } from '#runtime/common/model/cpu-flags.ts';
 
 const COMMON = `fpu cx8 cmov mmx fxsr sse sse2 syscall nx rdtscp lm pni cx16 popcnt lahf_lm`;
 const FLAGS = {

@@ -35,7 +35,7 @@ export async function withSanitized(plain: string, names: readonly string[]): Pr
 
 /** Returns a 64-bit engine whose own C is sanitized. QuickJS is not, because it is not ours to fix. */
 export async function sanitizedEngine(quickjs: DebianSource): Promise<string> {
-  const cwd = path.join(root, 'node-runtime/engine/native');
+  const cwd = path.join(root, 'node-runtime/system/engine/native');
   // glibc has musl's getdents under another name.
   const flags = [...quickjsFlags(quickjs), '-O0', '-Dgetdents=getdents64', '-iquote', quickjs.folder];
   const unchecked = QUICKJS_UNITS.map((unit) => path.join(quickjs.folder, `${unit}.c`));

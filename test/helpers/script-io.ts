@@ -1,6 +1,6 @@
 // Connects a standalone script that is written as a command to this process's stdio.
 
-import type { Io } from '#runtime/cli/verb.ts';
+import type { Io } from '#runtime/common/cli/verb.ts';
 
 export function scriptIo(signal: AbortSignal): Io {
   return {

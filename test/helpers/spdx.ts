@@ -1,7 +1,7 @@
 // Validates the SPDX document (the software bill of materials) of a build.
 
 import type { ExecutionContext } from 'ava';
-import type { ManifestPackage } from '#runtime/model/manifest.ts';
+import type { ManifestPackage } from '#runtime/common/model/manifest.ts';
 
 /** The fields of an SPDX 2.3 document that the tests read. */
 export interface Spdx {

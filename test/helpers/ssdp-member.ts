@@ -1,13 +1,13 @@
 // Runs the real discovery service on a host of a test LAN.
-import type { Clock } from '#runtime/base/clock.ts';
-import { Listeners } from '#runtime/base/listeners.ts';
-import { makeLog } from '#runtime/base/log.ts';
-import { PROTOCOL } from '#runtime/model/member.ts';
-import type { NicStatus } from '#runtime/model/status.ts';
-import type { DiscoveryNicStats } from '#runtime/discovery/discovery-checks.ts';
-import { type Discovery, type SeenPeer, startDiscovery } from '#runtime/discovery/discovery.ts';
-import { openDeviceSocket } from '#runtime/linux/device-socket.ts';
-import { newKeys } from '#runtime/overlay/linux/wireguard-keys.ts';
+import type { Clock } from '#runtime/common/base/clock.ts';
+import { Listeners } from '#runtime/common/base/listeners.ts';
+import { makeLog } from '#runtime/common/base/log.ts';
+import { PROTOCOL } from '#runtime/common/model/member.ts';
+import type { NicStatus } from '#runtime/common/model/status.ts';
+import type { DiscoveryNicStats } from '#runtime/network/discovery/discovery-checks.ts';
+import { type Discovery, type SeenPeer, startDiscovery } from '#runtime/network/discovery/discovery.ts';
+import { openDeviceSocket } from '#runtime/system/linux/device-socket.ts';
+import { newKeys } from '#runtime/network/overlay/linux/wireguard-keys.ts';
 import type { Lan, LanHost } from './lan.ts';
 
 /** The protocol's clock runs this many times faster, because the tests would otherwise mostly wait. */

@@ -1,7 +1,7 @@
 // Builds signed SSDP messages for tests.
-import { PROTOCOL } from '#runtime/model/member.ts';
-import { SERVICE } from '#runtime/discovery/wire/announcement.ts';
-import { sign } from '#runtime/discovery/wire/signature.ts';
+import { PROTOCOL } from '#runtime/common/model/member.ts';
+import { SERVICE } from '#runtime/network/discovery/wire/announcement.ts';
+import { sign } from '#runtime/network/discovery/wire/signature.ts';
 
 /** A made-up public key that is valid base64 for 32 bytes. */
 export const SOME_KEY = `${'AbCdEfGhIjKlMnOpQrStUvWxYz0123456789+/AbCd'}8=`;

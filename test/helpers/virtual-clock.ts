@@ -1,6 +1,6 @@
 // A simulated clock for tests of asynchronous code.
 
-import { VirtualClock as SimulatedClock } from '#runtime/balance/simulator/virtual-clock.ts';
+import { VirtualClock as SimulatedClock } from '#runtime/policy/balance/simulator/virtual-clock.ts';
 
 export class VirtualClock extends SimulatedClock {
   #stalledMs = 0;

@@ -4,9 +4,9 @@ import { createRequire } from 'node:module';
 import test, { type ExecutionContext } from 'ava';
 import type { AxeResults } from 'axe-core';
 import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core';
-import { DemoCluster } from '#runtime/web/demo/demo-cluster.ts';
-import type { DemoJob, DemoJobSpec } from '#runtime/web/demo/demo-job.ts';
-import type { WebServerOptions } from '#runtime/web/server.ts';
+import { DemoCluster } from '#runtime/tools/web/demo/demo-cluster.ts';
+import type { DemoJob, DemoJobSpec } from '#runtime/tools/web/demo/demo-job.ts';
+import type { WebServerOptions } from '#runtime/tools/web/server.ts';
 import { startBrowser } from './browser.ts';
 import { serveForTest } from './web-server.ts';
 

@@ -1,8 +1,8 @@
 // Starts the real web server for tests, on loopback and a free port.
-import { runVerb } from '#runtime/commands/run.ts';
-import { pageFiles } from '#runtime/web/page-files.ts';
-import { startWebServer, type WebServer, type WebServerOptions } from '#runtime/web/server.ts';
-import type { WebCluster } from '#runtime/web/web-cluster.ts';
+import { runVerb } from '#runtime/tools/commands/run.ts';
+import { pageFiles } from '#runtime/tools/web/page-files.ts';
+import { startWebServer, type WebServer, type WebServerOptions } from '#runtime/tools/web/server.ts';
+import type { WebCluster } from '#runtime/tools/web/web-cluster.ts';
 
 export const TOKEN = 'token-of-the-tests-0123456789';
 let files: ReturnType<typeof pageFiles> | undefined;

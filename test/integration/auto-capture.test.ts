@@ -1,8 +1,8 @@
 // Checks which real processes automatic capture picks, with simulated loads and without capturing them.
 import { spawn } from 'node:child_process';
 import test from 'ava';
-import { systemClock } from '#runtime/base/clock.ts';
-import { AutoCapture } from '#runtime/capture/auto-capture.ts';
+import { systemClock } from '#runtime/common/base/clock.ts';
+import { AutoCapture } from '#runtime/policy/capture/auto-capture.ts';
 import { until } from '../helpers/plain-process.ts';
 
 test('of three busy processes, one is sent to each idle member, and a sleeping one is never picked', async (t) => {

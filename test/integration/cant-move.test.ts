@@ -7,8 +7,8 @@ import { createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import { type JobTasks, findMigrationBlockers } from '#runtime/host/source/cant-move.ts';
-import { openedByRoot } from '#runtime/host/source/refused-files.ts';
+import { type JobTasks, findMigrationBlockers } from '#runtime/jobs/host/source/cant-move.ts';
+import { openedByRoot } from '#runtime/jobs/host/source/refused-files.ts';
 import { compileC } from '../helpers/compile-c.ts';
 import { nativePrograms } from '../helpers/member-programs.ts';
 

@@ -2,10 +2,10 @@
 import { execFileSync } from 'node:child_process';
 import { chmodSync, chownSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import { step } from '#runtime/capture/core/step.ts';
-import { inspect } from '#runtime/capture/inspect.ts';
-import { readStat } from '#runtime/linux/process-state.ts';
-import type { ProcessView } from '#runtime/model/process.ts';
+import { step } from '#runtime/policy/capture/core/step.ts';
+import { inspect } from '#runtime/policy/capture/inspect.ts';
+import { readStat } from '#runtime/system/linux/process-state.ts';
+import type { ProcessView } from '#runtime/common/model/process.ts';
 import { HomeRig } from '../helpers/home-room.ts';
 import { afterCount, capture, isDeputy, PlainProcess, until } from '../helpers/plain-process.ts';
 import { countAfter, UNCAPTURABLE, USER, WAIT_FOR_STOP } from '../helpers/uncapturable.ts';

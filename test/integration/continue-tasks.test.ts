@@ -4,9 +4,9 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
-import { continueTasks } from '#runtime/host/tasks/continue-tasks.ts';
-import type { Guest } from '#runtime/host/guest.ts';
-import { readTask } from '#runtime/linux/task-facts.ts';
+import { continueTasks } from '#runtime/jobs/host/tasks/continue-tasks.ts';
+import type { Guest } from '#runtime/jobs/host/guest.ts';
+import { readTask } from '#runtime/system/linux/task-facts.ts';
 
 const ROUNDS = 10;
 

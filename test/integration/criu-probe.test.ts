@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
-import { probeCriu } from '#runtime/criu/probe.ts';
+import { probeCriu } from '#runtime/system/criu/probe.ts';
 import { folderWith } from '../helpers/folder-with.ts';
 import { nativePrograms } from '../helpers/member-programs.ts';
 

@@ -4,9 +4,9 @@ import { existsSync, mkdirSync, mkdtempDisposableSync, readFileSync, rmdirSync, 
 import os from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import { readDescendants } from '#runtime/capture/linux/read-process.ts';
-import { readMounts } from '#runtime/linux/mount-table.ts';
-import { readStat } from '#runtime/linux/process-state.ts';
+import { readDescendants } from '#runtime/policy/capture/linux/read-process.ts';
+import { readMounts } from '#runtime/system/linux/mount-table.ts';
+import { readStat } from '#runtime/system/linux/process-state.ts';
 import { nativePrograms } from '../helpers/member-programs.ts';
 import { compileFixture, until } from '../helpers/plain-process.ts';
 import { endOf } from '../helpers/room-command.ts';

@@ -3,10 +3,10 @@ import { createServer } from 'node:net';
 import { once } from 'node:events';
 import { setTimeout as wait } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
-import { JobLinks } from '#runtime/job/linux/job-links.ts';
-import { isNetworkUnused } from '#runtime/job/linux/unused-network.ts';
-import { openNamespace, removeNamespace } from '#runtime/linux/netns.ts';
-import { runCommand } from '#runtime/linux/run-command.ts';
+import { JobLinks } from '#runtime/jobs/job/linux/job-links.ts';
+import { isNetworkUnused } from '#runtime/jobs/job/linux/unused-network.ts';
+import { openNamespace, removeNamespace } from '#runtime/system/linux/netns.ts';
+import { runCommand } from '#runtime/system/linux/run-command.ts';
 
 const ADDRESS = '198.18.0.7';
 

@@ -14,7 +14,7 @@ import {
   type JobFrame,
   JobFrameReader,
   readOffsets,
-} from '#runtime/job/wire/frame.ts';
+} from '#runtime/jobs/job/wire/frame.ts';
 import { JobRig } from '../helpers/job-room.ts';
 
 // Set up in a hook, so that a run that matches no test of this file does not pay for it.

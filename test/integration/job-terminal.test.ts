@@ -3,7 +3,7 @@
 import { readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import test from 'ava';
-import { terminalReadAt } from '#runtime/balance/linux/terminal-use.ts';
+import { terminalReadAt } from '#runtime/policy/balance/linux/terminal-use.ts';
 import { JobRig } from '../helpers/job-room.ts';
 import { Terminal } from '../helpers/terminal.ts';
 

@@ -1,7 +1,7 @@
 // Tests `plumpos join` and `plumpos leave` in a throwaway overlay of this machine's root.
 
 import test from 'ava';
-import { OLD_NAMES } from '#runtime/model/old-names.ts';
+import { OLD_NAMES } from '#runtime/common/model/old-names.ts';
 import { HEAD_BUILD, labelled } from '../helpers/head-build.ts';
 import { inOwnRoot } from '../helpers/own-root.ts';
 

@@ -1,12 +1,12 @@
 // A 32-bit node has no nft and sends its rules to the kernel itself. The result must be what nft makes of them.
 import test, { type ExecutionContext } from 'ava';
-import { NAME_RULES } from '#runtime/job/linux/job-names.ts';
-import { type Nft, nftProgram } from '#runtime/linux/nft.ts';
-import { runNftDirect } from '#runtime/linux/nftables/nft-direct.ts';
-import { expandLists } from '#runtime/linux/nftables/rules.ts';
-import type { RunCommand } from '#runtime/linux/run-command.ts';
-import { setFilter } from '#runtime/overlay/linux/overlay-filter.ts';
-import { OverlayFirewall } from '#runtime/overlay/linux/overlay-firewall.ts';
+import { NAME_RULES } from '#runtime/jobs/job/linux/job-names.ts';
+import { type Nft, nftProgram } from '#runtime/system/linux/nft.ts';
+import { runNftDirect } from '#runtime/system/linux/nftables/nft-direct.ts';
+import { expandLists } from '#runtime/system/linux/nftables/rules.ts';
+import type { RunCommand } from '#runtime/system/linux/run-command.ts';
+import { setFilter } from '#runtime/network/overlay/linux/overlay-filter.ts';
+import { OverlayFirewall } from '#runtime/network/overlay/linux/overlay-firewall.ts';
 import { Lan } from '../helpers/lan.ts';
 import { testTools } from '../helpers/test-tools.ts';
 

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { execa } from 'execa';
-import { hugeZeroPages, samplePages } from '#runtime/host/linux/page-flags.ts';
+import { hugeZeroPages, samplePages } from '#runtime/jobs/host/linux/page-flags.ts';
 
 const HUGE = 2 * 2 ** 20;
 /** Writes four huge pages, releases the second and third, reads the second, and prints the address of the first. */

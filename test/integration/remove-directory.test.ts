@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import { removeDirectory } from '#runtime/head/remove-directory.ts';
+import { removeDirectory } from '#runtime/tools/head/remove-directory.ts';
 
 test('leaving deletes nothing through a mount that a killed agent left', (t) => {
   const base = mkdtempSync(path.join(tmpdir(), 'plumpos-leave-'));

@@ -10,7 +10,7 @@ import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
-import { readLimits } from '#runtime/job/linux/process-limits.ts';
+import { readLimits } from '#runtime/jobs/job/linux/process-limits.ts';
 import { mountFuse } from '../helpers/fuse-folder.ts';
 import { HomeRig } from '../helpers/home-room.ts';
 

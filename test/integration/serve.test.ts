@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import path from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
-import { listenInside } from '#runtime/overlay/linux/namespace-sockets.ts';
+import { listenInside } from '#runtime/network/overlay/linux/namespace-sockets.ts';
 import { bootRoom, macOf, ROOT_BYTES } from '../helpers/boot-room.ts';
 import { Dnsmasq } from '../helpers/dnsmasq.ts';
 import type { LanHost } from '../helpers/lan.ts';

@@ -82,7 +82,7 @@ echo "edits $(grep -c edited /etc/systemd/system/plumpos.service)"
 stat -c 'mode %a' /usr/lib/plumpos /usr/lib/plumpos/share/plumpos.1 /etc/systemd/system/plumpos.service
 [ -e /tmp/accepted-jobs-until-stop ] || echo 'starts held'
 "$node" --input-type=module -e "
-  const { JobFiles, readFormerAddresses } = await import('$checkout/node-runtime/home/journal.ts');
+  const { JobFiles, readFormerAddresses } = await import('$checkout/node-runtime/jobs/home/journal.ts');
   const journal = new JobFiles('/var/lib/plumpos/jobs', 'fd00::2');
   journal.load(readFormerAddresses());
   for (const { deputy, state, host } of journal.ended()) console.log('ended', [deputy.pid, state.end.status, host].join(' '));"

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
-import type { Output, RunRow } from '#runtime/web/wire.ts';
+import type { Output, RunRow } from '#runtime/tools/web/wire.ts';
 import { HomeRig } from '../helpers/home-room.ts';
 
 const [USER, OTHER] = [1234, 1235];

@@ -1,6 +1,6 @@
 // `plumpos soak balance`: runs a changing job mix under the balancer and checks for ping-pong and idle members.
-import { EXIT } from '#runtime/base/errors.ts';
-import { defineVerb } from '#runtime/cli/verb.ts';
+import { EXIT } from '#runtime/common/base/errors.ts';
+import { defineVerb } from '#runtime/common/cli/verb.ts';
 import { Mix } from './balance/mix.ts';
 import { reportOf, reportText } from './balance/report.ts';
 import { openSoakLab } from './common/soak-lab.ts';

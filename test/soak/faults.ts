@@ -1,6 +1,6 @@
 // `plumpos soak faults`: injects every fault in every phase of a migration.
-import { EXIT, PlumpError } from '#runtime/base/errors.ts';
-import { defineVerb } from '#runtime/cli/verb.ts';
+import { EXIT, PlumpError } from '#runtime/common/base/errors.ts';
+import { defineVerb } from '#runtime/common/cli/verb.ts';
 import { openSoakLab } from './common/soak-lab.ts';
 import { runAndReport, runSoak, progressLog } from './common/soak-program.ts';
 import { allCases, runsNatively, shuffled } from './faults/cases.ts';

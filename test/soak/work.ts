@@ -1,6 +1,6 @@
 // `plumpos soak work`: the full-size version of the stream and distributed-build cluster tests.
-import { EXIT } from '#runtime/base/errors.ts';
-import { defineVerb } from '#runtime/cli/verb.ts';
+import { EXIT } from '#runtime/common/base/errors.ts';
+import { defineVerb } from '#runtime/common/cli/verb.ts';
 import { inPython, script } from '../helpers/job-scripts.ts';
 import { LabUnderTest } from '../helpers/lab.ts';
 import { upstreamTarball } from '../helpers/upstream-tarball.ts';

@@ -2,7 +2,7 @@
 import test from 'ava';
 import { execa } from 'execa';
 import { openTools } from '#builder/host/open-tools.ts';
-import { DemoCluster } from '#runtime/web/demo/demo-cluster.ts';
+import { DemoCluster } from '#runtime/tools/web/demo/demo-cluster.ts';
 import { agentMetrics } from '../helpers/agent-metrics.ts';
 import { serveForTest, TOKEN } from '../helpers/web-server.ts';
 

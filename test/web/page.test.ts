@@ -1,7 +1,7 @@
 // What holds for the whole page: the token, reconnecting, read-only mode, untrusted text, themes and accessibility.
 import test from 'ava';
 import type { Page } from 'playwright-core';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { addJob, axeViolations, dotOf, holdOver, pageOpener, PHONE, quietCluster } from '../helpers/web-page.ts';
 import { serveForTest } from '../helpers/web-server.ts';
 

@@ -1,7 +1,7 @@
 // `plumpos lab add`: adds nodes or heads to the running lab.
 
-import { EXIT } from '#runtime/base/errors.ts';
-import { defineVerb } from '#runtime/cli/verb.ts';
+import { EXIT } from '#runtime/common/base/errors.ts';
+import { defineVerb } from '#runtime/common/cli/verb.ts';
 import { askLab } from '../../lab/control/control-client.ts';
 import { labDirectory } from '../../lab/control/lab-folder.ts';
 import type { MachineView } from '../../lab/control/room-answers.ts';

@@ -1,6 +1,6 @@
 // `plumpos lab console`: attaches the terminal to the serial console of a lab machine.
 
-import { defineVerb } from '#runtime/cli/verb.ts';
+import { defineVerb } from '#runtime/common/cli/verb.ts';
 import { attachLab } from '../../lab/control/control-client.ts';
 import { labDirectory } from '../../lab/control/lab-folder.ts';
 import { passThrough } from '../../lab/control/pass-through.ts';

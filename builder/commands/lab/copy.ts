@@ -1,8 +1,8 @@
 // `plumpos lab copy`: copies a file to or from a lab machine.
 
 import path from 'node:path';
-import { EXIT, PlumpError } from '#runtime/base/errors.ts';
-import { defineVerb, type Io } from '#runtime/cli/verb.ts';
+import { EXIT, PlumpError } from '#runtime/common/base/errors.ts';
+import { defineVerb, type Io } from '#runtime/common/cli/verb.ts';
 import { attachLab } from '../../lab/control/control-client.ts';
 import { copyFrom, copyTo, type StartProgram } from '../../lab/control/copy-file.ts';
 import { labDirectory } from '../../lab/control/lab-folder.ts';

@@ -1,11 +1,11 @@
 // `plumpos lab down`: stops the lab and waits until its process and directory are gone.
 
 import { existsSync, readFileSync } from 'node:fs';
-import { systemClock } from '#runtime/base/clock.ts';
-import { pollUntil } from '#runtime/base/poll-until.ts';
-import { EXIT } from '#runtime/base/errors.ts';
-import { parseProcessStat } from '#runtime/base/process-stat.ts';
-import { defineVerb } from '#runtime/cli/verb.ts';
+import { systemClock } from '#runtime/common/base/clock.ts';
+import { pollUntil } from '#runtime/common/base/poll-until.ts';
+import { EXIT } from '#runtime/common/base/errors.ts';
+import { parseProcessStat } from '#runtime/common/base/process-stat.ts';
+import { defineVerb } from '#runtime/common/cli/verb.ts';
 import { askLab } from '../../lab/control/control-client.ts';
 import { labDirectory } from '../../lab/control/lab-folder.ts';
 

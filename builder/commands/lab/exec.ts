@@ -1,7 +1,7 @@
 // `plumpos lab exec`: runs a program on a lab machine through the command channel.
 
-import { PlumpError } from '#runtime/base/errors.ts';
-import { defineVerb } from '#runtime/cli/verb.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import { defineVerb } from '#runtime/common/cli/verb.ts';
 import { attachLab } from '../../lab/control/control-client.ts';
 import { labDirectory } from '../../lab/control/lab-folder.ts';
 import { passThrough } from '../../lab/control/pass-through.ts';

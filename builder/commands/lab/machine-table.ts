@@ -1,6 +1,6 @@
 // Output that the lab commands share: the table of machines and the --json option.
 
-import type { OptionSpec } from '#runtime/cli/options.ts';
+import type { OptionSpec } from '#runtime/common/cli/options.ts';
 import type { MachineView } from '../../lab/control/room-answers.ts';
 
 /** The `--json` option of the commands that change the state of machines. */

@@ -1,7 +1,7 @@
 // `plumpos lab kill`, `off` and `start`: control the power of lab machines.
 
-import { EXIT } from '#runtime/base/errors.ts';
-import { defineVerb, type Verb } from '#runtime/cli/verb.ts';
+import { EXIT } from '#runtime/common/base/errors.ts';
+import { defineVerb, type Verb } from '#runtime/common/cli/verb.ts';
 import { askLab } from '../../lab/control/control-client.ts';
 import { labDirectory } from '../../lab/control/lab-folder.ts';
 import { MACHINES_AS_JSON } from './machine-table.ts';

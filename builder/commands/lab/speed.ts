@@ -1,7 +1,7 @@
 // `plumpos lab speed`: slows running machines down, so that they need not boot slowly too.
 
-import { EXIT, PlumpError } from '#runtime/base/errors.ts';
-import { defineVerb } from '#runtime/cli/verb.ts';
+import { EXIT, PlumpError } from '#runtime/common/base/errors.ts';
+import { defineVerb } from '#runtime/common/cli/verb.ts';
 import { askLab } from '../../lab/control/control-client.ts';
 import { labDirectory } from '../../lab/control/lab-folder.ts';
 import { MACHINES_AS_JSON } from './machine-table.ts';

@@ -3,9 +3,9 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { execa } from 'execa';
-import { pasteable } from '#runtime/cli/called.ts';
-import { EXIT, PlumpError } from '#runtime/base/errors.ts';
-import { defineVerb, type Io, type VerbInput } from '#runtime/cli/verb.ts';
+import { pasteable } from '#runtime/common/cli/called.ts';
+import { EXIT, PlumpError } from '#runtime/common/base/errors.ts';
+import { defineVerb, type Io, type VerbInput } from '#runtime/common/cli/verb.ts';
 import { checkFirmware } from '../../lab/boot-request.ts';
 import { isLabRunning } from '../../lab/control/control-client.ts';
 import { labDirectory } from '../../lab/control/lab-folder.ts';

@@ -1,6 +1,6 @@
 // Validates the positional arguments of the lab commands.
 
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 
 /** Parses a count. @throws PlumpError PLUMP_USAGE */
 export function parseCount(arg: string, what: string): number {

@@ -2,10 +2,10 @@
 import { statSync } from 'node:fs';
 import { mkdir, mkdtempDisposable } from 'node:fs/promises';
 import path from 'node:path';
-import { pasteable } from '#runtime/cli/called.ts';
-import { EXIT, PlumpError } from '#runtime/base/errors.ts';
-import { parseOptions } from '#runtime/cli/options.ts';
-import { defineVerb, type Io } from '#runtime/cli/verb.ts';
+import { pasteable } from '#runtime/common/cli/called.ts';
+import { EXIT, PlumpError } from '#runtime/common/base/errors.ts';
+import { parseOptions } from '#runtime/common/cli/options.ts';
+import { defineVerb, type Io } from '#runtime/common/cli/verb.ts';
 import { type AddonRequest, type AddonTarget, type MadeAddon, makeDebianAddon } from '../../addons/debian-addon.ts';
 import { installAddon } from '../../addons/install-addon.ts';
 import { readListedAddons } from '../../addons/list-file.ts';

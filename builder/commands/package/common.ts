@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
-import type { Io } from '#runtime/cli/verb.ts';
+import type { Io } from '#runtime/common/cli/verb.ts';
 import { cacheFolder } from '../../cache/cache-folder.ts';
 import { lock } from '../../cache/lock.ts';
 

@@ -1,9 +1,9 @@
 // `plumpos package list` and `plumpos package remove`.
 import { statSync } from 'node:fs';
 import path from 'node:path';
-import { withoutControls } from '#runtime/base/controls.ts';
-import { EXIT, PlumpError } from '#runtime/base/errors.ts';
-import { defineVerb } from '#runtime/cli/verb.ts';
+import { withoutControls } from '#runtime/common/base/controls.ts';
+import { EXIT, PlumpError } from '#runtime/common/base/errors.ts';
+import { defineVerb } from '#runtime/common/cli/verb.ts';
 import { removeAddons } from '../../addons/install-addon.ts';
 import { type ListedAddon, readListedAddons } from '../../addons/list-file.ts';
 import { printable } from '../../formats/printable.ts';

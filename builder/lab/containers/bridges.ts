@@ -1,6 +1,6 @@
 // The network of a native lab: one bridge per segment and a DHCP server, all in the machine `room`.
 
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { Seat } from '../room/seats.ts';
 import type { Pc } from '../types.ts';
 

@@ -5,7 +5,7 @@ import { closeSync, openSync, readFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { type Duplex, PassThrough } from 'node:stream';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { endsWithUs } from '../../host/ends-with-us.ts';
 import { Channel } from '../channel.ts';
 import { ConsoleTail } from '../console-tail.ts';

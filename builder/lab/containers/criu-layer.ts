@@ -5,8 +5,8 @@ import { cp, mkdir, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { createZstdDecompress } from 'node:zlib';
 import { execa } from 'execa';
-import { messageOf } from '#runtime/base/errors.ts';
-import { NEWER_CRIU_DIRECTORY } from '#runtime/model/criu-versions.ts';
+import { messageOf } from '#runtime/common/base/errors.ts';
+import { NEWER_CRIU_DIRECTORY } from '#runtime/common/model/criu-versions.ts';
 import { hashFile } from '../../cache/hash-files.ts';
 import type { LabSupplies } from '../supplies.ts';
 

@@ -1,9 +1,9 @@
 // Runs the machines of a lab as containers on this kernel, at native speed.
 
 import { readFileSync } from 'node:fs';
-import { PlumpError } from '#runtime/base/errors.ts';
-import { PATHS } from '#runtime/model/paths.ts';
-import { STANDARD_SPEED } from '#runtime/model/speed.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import { PATHS } from '#runtime/common/model/paths.ts';
+import { STANDARD_SPEED } from '#runtime/common/model/speed.ts';
 import { headImage } from '../head/head-image.ts';
 import { MASKED_UNITS } from '../head/packages.ts';
 import { dnsmasqConfig } from '../infra/dnsmasq-config.ts';

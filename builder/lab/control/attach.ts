@@ -2,7 +2,7 @@
 
 import { once } from 'node:events';
 import { setTimeout as wait } from 'node:timers/promises';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { FRAME } from '../frames.ts';
 import type { Session } from '../session.ts';
 import type { Pc } from '../types.ts';

@@ -2,7 +2,7 @@
 
 import { once } from 'node:events';
 import net from 'node:net';
-import { ERROR_CODES, type ErrorCode, PlumpError } from '#runtime/base/errors.ts';
+import { ERROR_CODES, type ErrorCode, PlumpError } from '#runtime/common/base/errors.ts';
 import { Session } from '../session.ts';
 import { controlSocket } from './lab-folder.ts';
 import type { LabRequest } from './requests.ts';

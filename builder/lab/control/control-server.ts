@@ -4,7 +4,7 @@ import { chmod } from 'node:fs/promises';
 import { once } from 'node:events';
 import net from 'node:net';
 import { setTimeout as wait } from 'node:timers/promises';
-import { messageOf, PlumpError } from '#runtime/base/errors.ts';
+import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
 import { decodeRequest, type LabRequest } from './requests.ts';
 import { CONTROL, Wire } from './wire.ts';
 

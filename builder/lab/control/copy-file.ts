@@ -4,7 +4,7 @@ import { createReadStream, createWriteStream } from 'node:fs';
 import { chmod, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { Session } from '../session.ts';
 
 /** Starts a program in a machine of the lab. */

@@ -2,7 +2,7 @@
 
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { cacheFolder } from '../../cache/cache-folder.ts';
 import { lock } from '../../cache/lock.ts';
 import { NativePlatform } from '../containers/native-platform.ts';

@@ -1,7 +1,7 @@
 // Locates the directory that holds the sockets of a running lab.
 
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 
 /** The maximum path of a Unix socket (108 bytes with the NUL, see unix(7)) minus the longest name in the directory. */
 const MAX_PATH_BYTES = 107 - '/head9-99'.length;

@@ -1,6 +1,6 @@
 // Defines and validates the requests on the lab's control socket.
 
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 
 /** The types that a request field can have. */
 interface Kinds {

@@ -1,6 +1,6 @@
 // Handles the control requests of a running lab.
 
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { FRAME } from '../frames.ts';
 import type { Machine, MachineState } from '../room/machine.ts';
 import type { Lab } from '../room/room.ts';

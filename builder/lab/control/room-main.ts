@@ -1,7 +1,7 @@
 // Entry point of the background lab process. start-room.ts forks it, sends the settings and waits until the lab is up.
 // If the parent exits before that, this process stops too.
 
-import { EXIT, messageOf, PlumpError } from '#runtime/base/errors.ts';
+import { EXIT, messageOf, PlumpError } from '#runtime/common/base/errors.ts';
 import { closeInherited } from './close-inherited.ts';
 import { runLab } from './hold-room.ts';
 import type { LabSettings } from './lab-settings.ts';

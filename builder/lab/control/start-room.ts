@@ -4,7 +4,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync } from 'node:fs';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { cacheFolder } from '../../cache/cache-folder.ts';
 import { decodeError } from './control-client.ts';
 import type { LabSettings } from './lab-settings.ts';

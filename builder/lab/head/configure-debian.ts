@@ -2,7 +2,7 @@
 
 import { truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { makeSound } from '../../host/sound-squashfs.ts';
 import { labInitrd } from '../lab-initrd.ts';
 import type { LabKernel } from '../lab-kernel.ts';

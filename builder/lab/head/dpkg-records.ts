@@ -1,6 +1,6 @@
 // Generates the entries of dpkg's database for packages that are unpacked but not yet configured.
 
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 
 /** The control files of a package by name, such as `control`, `postinst` and `triggers`. */
 export type ControlFiles = ReadonlyMap<string, Buffer>;

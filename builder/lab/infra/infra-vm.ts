@@ -2,7 +2,7 @@
 
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { writeCpio } from '../../formats/cpio.ts';
 import { run } from '../../host/exec.ts';
 import type { Tools } from '../../host/tool-tree.ts';

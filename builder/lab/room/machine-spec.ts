@@ -1,7 +1,7 @@
 // Validates the options of lab machines and turns them into VM specifications.
 
-import { PlumpError } from '#runtime/base/errors.ts';
-import { MIN_RAM_MB } from '#runtime/model/manifest.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import { MIN_RAM_MB } from '#runtime/common/model/manifest.ts';
 import type { HeadImage } from '../head/head-image.ts';
 import { MASKED_UNITS } from '../head/packages.ts';
 import type { Medium } from '../boot-request.ts';

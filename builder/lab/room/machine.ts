@@ -1,6 +1,6 @@
 // One machine of the lab: powers it on, waits until it is up and powers it off.
 
-import { messageOf, PlumpError } from '#runtime/base/errors.ts';
+import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
 import { BootWatch } from '../boot-watch.ts';
 import { shownCommand } from '../command-line.ts';
 import type { Pc } from '../types.ts';

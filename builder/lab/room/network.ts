@@ -1,7 +1,7 @@
 // The lab's network: one virtual switch per segment, with a socket for every NIC.
 
 import path from 'node:path';
-import { systemClock } from '#runtime/base/clock.ts';
+import { systemClock } from '#runtime/common/base/clock.ts';
 import { startCapture } from '../switch/capture.ts';
 import { Switch } from '../switch/switch.ts';
 import { openPort, type PortSocket } from '../switch/switch-socket.ts';

@@ -1,6 +1,6 @@
 // Parses options whose value can differ per machine, such as `--memory n2=384`.
 
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 
 export type PerName<T> = (name: string) => T | undefined;
 

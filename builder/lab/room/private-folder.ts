@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process';
 import { chmod, lstat, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 
 /** This file marks a directory as ours, so that one left by a crash can be replaced. */
 const MARKER_FILE = '.plumpos-lab';

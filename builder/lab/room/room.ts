@@ -1,7 +1,7 @@
 // A lab: nodes and heads on an isolated network with its own DHCP server.
 
 import pLimit, { type LimitFunction } from 'p-limit';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { Pc } from '../types.ts';
 import { waitForHead, joinHead } from './head-join.ts';
 import { Machine } from './machine.ts';

@@ -1,6 +1,6 @@
 // Assigns names, MAC addresses and IP addresses to the machines of a lab.
 
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 
 export interface SeatNic {
   readonly mac: string;

@@ -1,9 +1,9 @@
 // Waits until the membership of the lab's cluster has converged.
 
 import { setTimeout as wait } from 'node:timers/promises';
-import { PlumpError } from '#runtime/base/errors.ts';
-import type { NodeView } from '#runtime/model/member.ts';
-import { PATHS } from '#runtime/model/paths.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import type { NodeView } from '#runtime/common/model/member.ts';
+import { PATHS } from '#runtime/common/model/paths.ts';
 import type { Machine } from './machine.ts';
 import type { Lab } from './room.ts';
 

@@ -2,7 +2,7 @@
 
 import { createWriteStream } from 'node:fs';
 import { once } from 'node:events';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { pcapHeader, pcapRecord } from './pcap.ts';
 import type { Switch } from './switch.ts';
 

@@ -1,6 +1,6 @@
 // The length-prefixed framing of QEMU's `-netdev stream`.
 
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 
 /** QEMU never sends a longer frame, even with offloads. */
 const MAX_FRAME_BYTES = 128 * 1024;

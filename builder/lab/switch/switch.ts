@@ -1,6 +1,6 @@
 // A learning Ethernet switch with fault injection. It does no I/O; switch-socket.ts connects it to VMs.
 
-import type { Clock } from '#runtime/base/clock.ts';
+import type { Clock } from '#runtime/common/base/clock.ts';
 
 /** The receiver of a port's frames. */
 export interface FrameSink {

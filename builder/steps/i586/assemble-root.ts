@@ -1,7 +1,7 @@
 // Assembles the root file system of a 32-bit node from the compiled programs and rootfs/root.
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
-import { OLD_NAMES } from '#runtime/model/old-names.ts';
+import { OLD_NAMES } from '#runtime/common/model/old-names.ts';
 import type { CrossTools } from '../../host/cross-tools.ts';
 import type { RootTree } from '../../plan/root-tree.ts';
 import { addApplets, addNativePrograms, addOwnFiles, emptyRoot } from '../assemble-root.ts';

@@ -3,7 +3,7 @@ import { existsSync, globSync } from 'node:fs';
 import { appendFile, copyFile, mkdir, readFile, rename, rm, utimes, writeFile } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { requireSpace } from '../../cache/free-space.ts';
 import { lock } from '../../cache/lock.ts';
 import type { StepCache, StepResult } from '../../cache/step-cache.ts';

@@ -1,5 +1,5 @@
 // Lists the Debian and npm packages of the 32-bit image for its manifest.
-import type { ManifestPackage } from '#runtime/model/manifest.ts';
+import type { ManifestPackage } from '#runtime/common/model/manifest.ts';
 import type { DebReference } from '../../formats/print-uris.ts';
 import { CROSS_SUITE } from '../../host/cross-tools.ts';
 import type { DebianSource } from '../../host/debian-source.ts';

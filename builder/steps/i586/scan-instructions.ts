@@ -1,6 +1,6 @@
 // Checks that the programs of the 32-bit image contain no instruction that a 586 lacks. QEMU would not show all of
 // them: it accepts long NOPs on every CPU model.
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { hashFile } from '../../cache/hash-files.ts';
 import type { StepCache } from '../../cache/step-cache.ts';
 import type { CrossTools } from '../../host/cross-tools.ts';

@@ -1,8 +1,8 @@
 // Streams the agent's events to a local client as server-sent events.
 import type { ServerResponse } from 'node:http';
-import { PlumpError } from '../../base/errors.ts';
-import type { ClusterEvent } from '../../model/event.ts';
-import type { EventRing } from '../../events/events.ts';
+import { PlumpError } from '../../common/base/errors.ts';
+import type { ClusterEvent } from '../../common/model/event.ts';
+import type { EventRing } from '../../common/events/events.ts';
 
 /** A client with more unread bytes is disconnected. It can reconnect and resume with `after`. */
 const MAX_UNREAD_BYTES = 2 ** 20;

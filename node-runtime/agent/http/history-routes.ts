@@ -1,7 +1,7 @@
 // The routes of the local HTTP API for a head's history.
-import { object, text } from '../../base/decoder.ts';
-import { PlumpError } from '../../base/errors.ts';
-import { HISTORY_PAGE, type HistoryView, type RecordQuery } from '../../model/history.ts';
+import { object, text } from '../../common/base/decoder.ts';
+import { PlumpError } from '../../common/base/errors.ts';
+import { HISTORY_PAGE, type HistoryView, type RecordQuery } from '../../common/model/history.ts';
 import type { AgentApi } from './agent-api.ts';
 import { decodeBody, requireUid } from './request-input.ts';
 import type { Route } from './routes.ts';

@@ -1,6 +1,6 @@
 // The routes for the processes of a job at home. They see only that job's inner jobs, under the PIDs that they know.
-import { PlumpError } from '../../base/errors.ts';
-import type { Process } from '../../home/inner-jobs.ts';
+import { PlumpError } from '../../common/base/errors.ts';
+import type { Process } from '../../jobs/home/inner-jobs.ts';
 import type { AgentApi } from './agent-api.ts';
 import { decodePid, decodeSignal } from './job-routes.ts';
 import { callerOf, decodeBody } from './request-input.ts';

@@ -1,8 +1,8 @@
 // Validates the caller and the body of a request to the local HTTP API.
 import type { ServerResponse } from 'node:http';
-import type { Decoder } from '../../base/decoder.ts';
-import { PlumpError } from '../../base/errors.ts';
-import { type PeerCredentials, peerCredentials } from '../../linux/peer-credentials.ts';
+import type { Decoder } from '../../common/base/decoder.ts';
+import { PlumpError } from '../../common/base/errors.ts';
+import { type PeerCredentials, peerCredentials } from '../../system/linux/peer-credentials.ts';
 
 export function callerOf({ socket }: ServerResponse): PeerCredentials {
   const peer = socket === null ? undefined : peerCredentials(socket);

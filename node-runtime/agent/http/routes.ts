@@ -1,7 +1,7 @@
 // The routes of the local HTTP API for status, members, events and joining, and the types that all routes share.
 import type { ServerResponse } from 'node:http';
-import { list, object, text } from '../../base/decoder.ts';
-import { PlumpError } from '../../base/errors.ts';
+import { list, object, text } from '../../common/base/decoder.ts';
+import { PlumpError } from '../../common/base/errors.ts';
 import type { AgentApi } from './agent-api.ts';
 import { followEvents } from './event-stream.ts';
 import { metricsText } from './metrics.ts';

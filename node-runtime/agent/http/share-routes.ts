@@ -1,5 +1,5 @@
 // The routes of the local HTTP API for the directories that this member shares through /mfs.
-import { decodeShareChange } from '../../model/mfs.ts';
+import { decodeShareChange } from '../../common/model/mfs.ts';
 import { decodeBody } from './request-input.ts';
 import type { Route } from './routes.ts';
 

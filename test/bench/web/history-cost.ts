@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
-import { VirtualClock } from '#runtime/balance/simulator/virtual-clock.ts';
-import { History } from '#runtime/history/history.ts';
-import type { JobView } from '#runtime/model/job.ts';
-import type { NodeView } from '#runtime/model/member.ts';
-import { tableText } from '#runtime/terminal/table.ts';
+import { VirtualClock } from '#runtime/policy/balance/simulator/virtual-clock.ts';
+import { History } from '#runtime/policy/history/history.ts';
+import type { JobView } from '#runtime/common/model/job.ts';
+import type { NodeView } from '#runtime/common/model/member.ts';
+import { tableText } from '#runtime/common/terminal/table.ts';
 
 const MINUTES = 70;
 const HOUR_MS = 3_600_000;

@@ -9,7 +9,7 @@ import { openIso } from '#builder/formats/iso.ts';
 import { readAt } from '#builder/host/read-at.ts';
 import { run } from '#builder/host/exec.ts';
 import { openTools } from '#builder/host/open-tools.ts';
-import type { Manifest } from '#runtime/model/manifest.ts';
+import type { Manifest } from '#runtime/common/model/manifest.ts';
 import { typeText } from '#builder/lab/type-text.ts';
 import type { Vm } from '#builder/lab/types.ts';
 import { withBoot } from '../../helpers/boots.ts';

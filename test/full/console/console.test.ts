@@ -8,7 +8,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
 import { typeText } from '#builder/lab/type-text.ts';
 import type { Vm } from '#builder/lab/types.ts';
-import { encodeJoinCode, SECRET_BYTES } from '#runtime/model/join-code.ts';
+import { encodeJoinCode, SECRET_BYTES } from '#runtime/common/model/join-code.ts';
 import { type BootUnderTest, withBoot } from '../../helpers/boots.ts';
 import { dialogue } from '../../helpers/dialogue.ts';
 import { screenWith } from '../../helpers/node-screen.ts';

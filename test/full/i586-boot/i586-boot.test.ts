@@ -8,7 +8,7 @@ import { BootWatch } from '#builder/lab/boot-watch.ts';
 import { startVm } from '#builder/lab/qemu.ts';
 import { openVmTools } from '#builder/lab/vm-tools.ts';
 import { MIN_RAM_BY_ARCH, OUTPUTS } from '#builder/plan/arch.ts';
-import type { Manifest } from '#runtime/model/manifest.ts';
+import type { Manifest } from '#runtime/common/model/manifest.ts';
 import { finalFolder, turn, withBoot } from '../../helpers/boots.ts';
 import { makeTar } from '../../helpers/tarballs.ts';
 import { Workplace } from '../../helpers/workplace.ts';

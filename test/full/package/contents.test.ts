@@ -5,7 +5,7 @@ import { zstdDecompressSync } from 'node:zlib';
 import test from 'ava';
 import { execa } from 'execa';
 import { openTools } from '#builder/host/open-tools.ts';
-import { VERSION } from '#runtime/base/version.ts';
+import { VERSION } from '#runtime/common/base/version.ts';
 import { finalFolder } from '../../helpers/boots.ts';
 import { folderWith } from '../../helpers/folder-with.ts';
 import { DEB } from '../../helpers/head-package.ts';

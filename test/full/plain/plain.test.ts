@@ -1,6 +1,6 @@
 // The ordinary processes of a node migrate by themselves.
 import test from 'ava';
-import type { ProveReport } from '#runtime/commands/prove/report.ts';
+import type { ProveReport } from '#runtime/tools/commands/prove/report.ts';
 import { virtualLabForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
 
 const lab = virtualLabForJobs();

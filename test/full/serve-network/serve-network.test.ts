@@ -1,7 +1,7 @@
 // `plumpos serve` among firewalls, routers and other people's PCs, on LANs of network namespaces.
 import test from 'ava';
-import { encodeRequest } from '#runtime/nic/wire/codec.ts';
-import { numberOption, OPTION, readOptions, textOption } from '#runtime/nic/wire/options.ts';
+import { encodeRequest } from '#runtime/network/nic/wire/codec.ts';
+import { numberOption, OPTION, readOptions, textOption } from '#runtime/network/nic/wire/options.ts';
 import { bootRoom, macOf } from '../../helpers/boot-room.ts';
 import { dhcpAnswer, dhcpMessage } from '../../helpers/dhcp-answer.ts';
 import { Dnsmasq } from '../../helpers/dnsmasq.ts';

@@ -1,6 +1,6 @@
 // The balancer spreads work over equal, unequal and newly joined members.
 import test from 'ava';
-import type { ProveReport } from '#runtime/commands/prove/report.ts';
+import type { ProveReport } from '#runtime/tools/commands/prove/report.ts';
 import type { Counts } from '../../helpers/loops.ts';
 import { lastSeq, movesAfter } from '../../helpers/lab-events.ts';
 import { labForBalancing } from '../../helpers/lab-fixtures.ts';

@@ -1,6 +1,6 @@
 // Runs `plumpos stress` on a head and on a node, and interrupts it.
 import test, { type ExecutionContext } from 'ava';
-import type { StressResult } from '#runtime/commands/stress/result.ts';
+import type { StressResult } from '#runtime/tools/commands/stress/result.ts';
 import { jobFile } from '../../helpers/job-scripts.ts';
 import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
 

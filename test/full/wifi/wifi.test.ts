@@ -7,8 +7,8 @@ import { cacheFolder } from '#builder/cache/cache-folder.ts';
 import { endsWithUs } from '#builder/host/ends-with-us.ts';
 import { openSupplies, resolveOnce } from '#builder/lab/supplies.ts';
 import { unpackPackages } from '#builder/steps/unpack-packages.ts';
-import type { Manifest } from '#runtime/model/manifest.ts';
-import type { Status } from '#runtime/model/status.ts';
+import type { Manifest } from '#runtime/common/model/manifest.ts';
+import type { Status } from '#runtime/common/model/status.ts';
 import { LabUnderTest } from '../../helpers/lab.ts';
 
 const [SSID, PASSPHRASE] = ['Café "2" $net', ` it's a "secret" #1 ü `];

@@ -10,7 +10,7 @@ const SETTLE_SECONDS = 300;
 
 /**
  * Shell scripts that fill each store, with about 1 GB at most. Memory is filled down to the host's reserve
- * (host/core/host-rules.ts).
+ * (jobs/host/core/host-rules.ts).
  */
 const FILL: Readonly<Record<Store, string>> = {
   run: 'dd if=/dev/zero of=/run/full bs=64k count=16384',

@@ -1,8 +1,8 @@
 // Checks the invariants that must hold for a job in a MoveRoom after a fault has played out.
-import type { Job } from '#runtime/job/core/job.ts';
+import type { Job } from '#runtime/jobs/job/core/job.ts';
 import type { MoveRoom } from './move-room.ts';
 import { jobsIn } from './start-request.ts';
-import { hasEnded, isInTransit } from '#runtime/job/core/job-state.ts';
+import { hasEnded, isInTransit } from '#runtime/jobs/job/core/job-state.ts';
 
 export interface Expectation {
   readonly room: MoveRoom;

@@ -1,6 +1,6 @@
 // In-memory deputies and relay table for a MoveRoom.
-import type { RelayTable } from '#runtime/home/core/home-deps.ts';
-import type { Job } from '#runtime/job/core/job.ts';
+import type { RelayTable } from '#runtime/jobs/home/core/home-deps.ts';
+import type { Job } from '#runtime/jobs/job/core/job.ts';
 
 /** The status with which a deputy exits, and the message that it prints. */
 interface Told {

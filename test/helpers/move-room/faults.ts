@@ -1,6 +1,6 @@
 // The table of faults that the tests inject at every step of a start or migration in a MoveRoom.
 import os from 'node:os';
-import type { Job } from '#runtime/job/core/job.ts';
+import type { Job } from '#runtime/jobs/job/core/job.ts';
 import { bringHome } from '#runtime/agent/sweep.ts';
 import { MoveRoom } from './move-room.ts';
 

@@ -1,7 +1,7 @@
 // Connects home's agent in a MoveRoom to the hosts through the simulated network.
-import { sleep } from '#runtime/base/clock.ts';
-import { PlumpError } from '#runtime/base/errors.ts';
-import type { HomeDeps } from '#runtime/home/core/home-deps.ts';
+import { sleep } from '#runtime/common/base/clock.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import type { HomeDeps } from '#runtime/jobs/home/core/home-deps.ts';
 import type { MemoryHost } from './memory-host.ts';
 import type { RoomMember } from './room-member.ts';
 import { atHome, killable, overWire, type WireWorld } from './wire.ts';

@@ -1,5 +1,5 @@
 // Runs jobs in a MoveRoom that leave a lane.
-import type { Job } from '#runtime/job/core/job.ts';
+import type { Job } from '#runtime/jobs/job/core/job.ts';
 import { MoveRoom } from './move-room.ts';
 import type { Program } from './start-request.ts';
 

@@ -1,12 +1,12 @@
 // Home's stored checkpoints in a MoveRoom. They survive a reboot, and a checkpoint that is arriving dies with its agent.
-import { sleep } from '#runtime/base/clock.ts';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { sleep } from '#runtime/common/base/clock.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import type {
   Checkpoint,
   CheckpointEntry,
   CheckpointKey,
   CheckpointStore,
-} from '#runtime/home/core/checkpoints/checkpoint-store.ts';
+} from '#runtime/jobs/home/core/checkpoints/checkpoint-store.ts';
 import type { MemoryImage } from './memory-guest.ts';
 import type { MoveRoom } from './move-room.ts';
 import { killable, transfer } from './wire.ts';

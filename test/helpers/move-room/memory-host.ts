@@ -1,8 +1,8 @@
 // An in-memory host for a MoveRoom. It follows the real host's guest states, and can inject failures.
 import os from 'node:os';
-import { sleep } from '#runtime/base/clock.ts';
-import { PlumpError } from '#runtime/base/errors.ts';
-import { isAbandoned } from '#runtime/host/core/abandoned.ts';
+import { sleep } from '#runtime/common/base/clock.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import { isAbandoned } from '#runtime/jobs/host/core/abandoned.ts';
 import type {
   DumpRecord,
   GuestExit,
@@ -12,10 +12,10 @@ import type {
   LaneOffer,
   PrecopyRecord,
   Reservation,
-} from '#runtime/model/guest.ts';
-import type { HostOps } from '#runtime/model/guest-ops.ts';
-import type { Finding } from '#runtime/model/cpu-rules.ts';
-import type { JobSpec, JobTraits } from '#runtime/model/job-spec.ts';
+} from '#runtime/common/model/guest.ts';
+import type { HostOps } from '#runtime/common/model/guest-ops.ts';
+import type { Finding } from '#runtime/common/model/cpu-rules.ts';
+import type { JobSpec, JobTraits } from '#runtime/common/model/job-spec.ts';
 import { type HostFault, type HostWorld, key, refused } from './host-world.ts';
 import { type MemoryGuest, type MemoryImage, reservedGuest } from './memory-guest.ts';
 import { MemoryLanes } from './memory-lanes.ts';

@@ -1,6 +1,12 @@
 // Home's file servers, routes and ports in a MoveRoom. They survive an agent restart, but not a reboot.
-import type { GrantedAccess, HomeKernel, MountFate, PublishedPort, RouteTarget } from '#runtime/model/guest-ops.ts';
-import type { JobUser } from '#runtime/model/job-spec.ts';
+import type {
+  GrantedAccess,
+  HomeKernel,
+  MountFate,
+  PublishedPort,
+  RouteTarget,
+} from '#runtime/common/model/guest-ops.ts';
+import type { JobUser } from '#runtime/common/model/job-spec.ts';
 import { jobSpec } from '../job-spec.ts';
 
 export class MemoryKernel implements HomeKernel {

@@ -1,12 +1,12 @@
 // An ordinary process on the home of a MoveRoom, with the behaviour of the capture program that holds it.
-import { sleep } from '#runtime/base/clock.ts';
-import { PlumpError } from '#runtime/base/errors.ts';
-import type { CaptureOps } from '#runtime/home/core/capture-ops.ts';
-import type { Job } from '#runtime/job/core/job.ts';
+import { sleep } from '#runtime/common/base/clock.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import type { CaptureOps } from '#runtime/jobs/home/core/capture-ops.ts';
+import type { Job } from '#runtime/jobs/job/core/job.ts';
 import { MoveRoom } from './move-room.ts';
 import { jobsIn, startRequest } from './start-request.ts';
 import { killable } from './wire.ts';
-import { captureOf, hasEnded } from '#runtime/job/core/job-state.ts';
+import { captureOf, hasEnded } from '#runtime/jobs/job/core/job-state.ts';
 
 const STEP_MS = 100;
 

@@ -1,16 +1,16 @@
 // A simulated cluster in virtual time: the real Home with in-memory hosts, kernel, journal and network.
-import { sleep } from '#runtime/base/clock.ts';
-import { PlumpError } from '#runtime/base/errors.ts';
-import { HostRequestGuard } from '#runtime/host/core/host-request-guard.ts';
-import type { HomeDeps, RelayTable } from '#runtime/home/core/home-deps.ts';
-import { Home } from '#runtime/home/core/home.ts';
-import type { Job } from '#runtime/job/core/job.ts';
-import type { StartAnswer } from '#runtime/home/core/hooks.ts';
-import type { HomeKernel, HomeOps } from '#runtime/model/guest-ops.ts';
-import type { EndedJob } from '#runtime/model/history.ts';
-import type { SweepReport } from '#runtime/model/job.ts';
+import { sleep } from '#runtime/common/base/clock.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import { HostRequestGuard } from '#runtime/jobs/host/core/host-request-guard.ts';
+import type { HomeDeps, RelayTable } from '#runtime/jobs/home/core/home-deps.ts';
+import { Home } from '#runtime/jobs/home/core/home.ts';
+import type { Job } from '#runtime/jobs/job/core/job.ts';
+import type { StartAnswer } from '#runtime/jobs/home/core/hooks.ts';
+import type { HomeKernel, HomeOps } from '#runtime/common/model/guest-ops.ts';
+import type { EndedJob } from '#runtime/common/model/history.ts';
+import type { SweepReport } from '#runtime/common/model/job.ts';
 import { expelGuests } from '#runtime/agent/sweep.ts';
-import { seededRandom } from '#runtime/base/seeded-random.ts';
+import { seededRandom } from '#runtime/common/base/seeded-random.ts';
 import { VirtualClock } from '../virtual-clock.ts';
 import { Deputies } from './deputies.ts';
 import { HomeFiles } from './home-files.ts';

@@ -1,8 +1,8 @@
 // Sends signals to the jobs of a MoveRoom, and compares them with those that the programs received.
-import type { PlumpError } from '#runtime/base/errors.ts';
-import type { Job } from '#runtime/job/core/job.ts';
+import type { PlumpError } from '#runtime/common/base/errors.ts';
+import type { Job } from '#runtime/jobs/job/core/job.ts';
 import type { MoveRoom } from './move-room.ts';
-import { hasEnded } from '#runtime/job/core/job-state.ts';
+import { hasEnded } from '#runtime/jobs/job/core/job-state.ts';
 
 interface Sent {
   readonly id: string;

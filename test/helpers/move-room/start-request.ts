@@ -1,12 +1,12 @@
 // The default settings and start requests of a MoveRoom.
-import type { HomeSettings } from '#runtime/home/core/home-deps.ts';
-import type { StartRequest } from '#runtime/home/core/new-job.ts';
-import type { Job, JobOptions } from '#runtime/job/core/job.ts';
-import type { ProgramNeeds } from '#runtime/model/architecture.ts';
-import type { JobMask } from '#runtime/model/job-mask.ts';
-import type { JobSpec } from '#runtime/model/job-spec.ts';
+import type { HomeSettings } from '#runtime/jobs/home/core/home-deps.ts';
+import type { StartRequest } from '#runtime/jobs/home/core/new-job.ts';
+import type { Job, JobOptions } from '#runtime/jobs/job/core/job.ts';
+import type { ProgramNeeds } from '#runtime/common/model/architecture.ts';
+import type { JobMask } from '#runtime/common/model/job-mask.ts';
+import type { JobSpec } from '#runtime/common/model/job-spec.ts';
 import { jobSpec } from '../job-spec.ts';
-import { jobFromStored, storedJob } from '#runtime/home/wire/journal-entry.ts';
+import { jobFromStored, storedJob } from '#runtime/jobs/home/wire/journal-entry.ts';
 
 /** Longer than the longest link cut in the fault table. */
 const ORPHAN_MS = 330_000;

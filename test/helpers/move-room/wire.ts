@@ -1,8 +1,8 @@
 // The simulated network of a MoveRoom: latency, timeouts, and lost, late or duplicated messages.
-import type { Clock } from '#runtime/base/clock.ts';
-import { sleep } from '#runtime/base/clock.ts';
-import { PlumpError } from '#runtime/base/errors.ts';
-import type { HomeOps, HostOps } from '#runtime/model/guest-ops.ts';
+import type { Clock } from '#runtime/common/base/clock.ts';
+import { sleep } from '#runtime/common/base/clock.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import type { HomeOps, HostOps } from '#runtime/common/model/guest-ops.ts';
 import { type MemoryHost, NEVER } from './memory-host.ts';
 
 export type MessageFault = 'lost' | 'answer lost' | 'late' | 'sent twice';

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
-import type { CodeTrait } from '#runtime/model/cpu-rules.ts';
+import type { CodeTrait } from '#runtime/common/model/cpu-rules.ts';
 import { compileC } from '../../helpers/compile-c.ts';
 import { disassemble, everyOpcode, rejected } from '../../helpers/disassembly.ts';
 import { testTools } from '../../helpers/test-tools.ts';
@@ -79,9 +79,12 @@ interface Decoded {
 
 async function decodeAll(): Promise<Decoded[]> {
   const [program, opcodes] = [path.join(directory, 'decode'), path.join(directory, 'opcodes')];
-  const sources = ['instruction', 'traits'].map((name) => `node-runtime/host/native/guard/${name}.c`);
+  const sources = ['instruction', 'traits'].map((name) => `node-runtime/jobs/host/native/guard/${name}.c`);
   const cwd = path.resolve(import.meta.dirname, '../../..');
-  await compileC(program, ['test/fixtures/cpus/decode.c', ...sources], { cwd, flags: ['-Inode-runtime'] });
+  await compileC(program, ['test/fixtures/cpus/decode.c', ...sources], {
+    cwd,
+    flags: ['-Inode-runtime', '-Inode-runtime/system'],
+  });
   writeFileSync(opcodes, everyOpcode());
   const inputs = [
     ['-d', ...LIBRARIES.map((name) => libc.library(name))],

@@ -1,5 +1,5 @@
 // Generates the seeded sequence of job arrivals for `plumpos soak balance`.
-import { seededRandom } from '#runtime/base/seeded-random.ts';
+import { seededRandom } from '#runtime/common/base/seeded-random.ts';
 import { type JobPlan, type KindName, KINDS, placement } from '../migrate/kinds.ts';
 
 /** Jobs that start together, `afterS` seconds after the previous arrival. */

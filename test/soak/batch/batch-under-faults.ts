@@ -1,5 +1,5 @@
 // Runs a batch of short jobs on the head while faults hit the members, and counts how often each job ran and answered.
-import { seededRandom } from '#runtime/base/seeded-random.ts';
+import { seededRandom } from '#runtime/common/base/seeded-random.ts';
 import { KILL_RELAY, KILL_RUNNERS, killAgent } from '../../helpers/agents.ts';
 import type { LabUnderTest } from '../../helpers/lab.ts';
 

@@ -1,6 +1,6 @@
 // Provides the lab that a soak test runs in.
-import { PlumpError } from '#runtime/base/errors.ts';
-import type { Io } from '#runtime/cli/verb.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import type { Io } from '#runtime/common/cli/verb.ts';
 import { upForJobs } from '../../helpers/jobs-room.ts';
 import { LabUnderTest } from '../../helpers/lab.ts';
 

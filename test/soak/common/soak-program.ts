@@ -1,7 +1,7 @@
 // Command-line scaffolding that the soak tests share: entry point, progress log and final report.
-import { runProgram } from '#runtime/cli/cli.ts';
-import type { Io, Verb } from '#runtime/cli/verb.ts';
-import { VERSION } from '#runtime/base/version.ts';
+import { runProgram } from '#runtime/common/cli/cli.ts';
+import type { Io, Verb } from '#runtime/common/cli/verb.ts';
+import { VERSION } from '#runtime/common/base/version.ts';
 import { scriptIo } from '../../helpers/script-io.ts';
 
 /** Runs `soak NAME` with this process's arguments and exits with its status. */

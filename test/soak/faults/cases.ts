@@ -7,7 +7,7 @@ import {
   type Place,
   type Trial,
 } from '../../helpers/faulty-move/trial.ts';
-import { seededRandom } from '#runtime/base/seeded-random.ts';
+import { seededRandom } from '#runtime/common/base/seeded-random.ts';
 
 /** A trial with its name, `PHASE: FAULT`. Users select cases by name, so the names must not change. */
 export interface Case extends Trial {

@@ -1,5 +1,5 @@
 // Runs rounds of fault cases in a lab, with a timeout per round and a restart of the lab after a failure.
-import { messageOf } from '#runtime/base/errors.ts';
+import { messageOf } from '#runtime/common/base/errors.ts';
 import { agentLog, faultyAgents } from '../../helpers/agents.ts';
 import { agentsThatFail, settled } from '../../helpers/faulty-move/blows.ts';
 import { play, playHeld } from '../../helpers/faulty-move/play.ts';

@@ -1,5 +1,5 @@
 // Generates the seeded sequences of jobs, migrations and faults for `plumpos soak migrate`.
-import { seededRandom } from '#runtime/base/seeded-random.ts';
+import { seededRandom } from '#runtime/common/base/seeded-random.ts';
 import { type JobPlan, type KindName, KINDS, placement } from './kinds.ts';
 import type { Pace, Range } from './pace.ts';
 

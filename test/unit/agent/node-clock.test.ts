@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
-import { PlumpError } from '#runtime/base/errors.ts';
-import { makeLog } from '#runtime/base/log.ts';
-import type { NodeView } from '#runtime/model/member.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import { makeLog } from '#runtime/common/base/log.ts';
+import type { NodeView } from '#runtime/common/model/member.ts';
 import { NodeClock } from '#runtime/agent/node-clock.ts';
 import { VirtualClock } from '../../helpers/virtual-clock.ts';
 

@@ -15,7 +15,7 @@ test('only web.cjs holds the server and the page, which is under 100 kB gzipped'
   await bundle(path.resolve(import.meta.dirname, '../../..'), directory.path, false);
   for (const name of ['agent.cjs', 'tools.cjs']) {
     const text = readFileSync(file(name), 'utf8');
-    t.false(text.includes('// node-runtime/web/'), name);
+    t.false(text.includes('// node-runtime/tools/web/'), name);
     t.false(text.includes('require("node:sqlite")'), name);
   }
 

@@ -2,9 +2,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { builderVerbs } from '#builder/commands/verbs.ts';
-import { toolVerbs } from '#runtime/commands/verbs.ts';
-import { verbNames } from '#runtime/cli/cli.ts';
-import { MEMBER_VERBS, WORKSTATION_VERBS } from '#runtime/cli/other-verbs.ts';
+import { toolVerbs } from '#runtime/tools/commands/verbs.ts';
+import { verbNames } from '#runtime/common/cli/cli.ts';
+import { MEMBER_VERBS, WORKSTATION_VERBS } from '#runtime/common/cli/other-verbs.ts';
 import { commandsPage } from '../../helpers/commands-page.ts';
 
 const file = new URL('../../../docs/commands.md', import.meta.url);

@@ -1,7 +1,7 @@
 // Checks docs/troubleshooting.md against the error codes in the source.
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { ERROR_CODES } from '#runtime/base/errors.ts';
+import { ERROR_CODES } from '#runtime/common/base/errors.ts';
 
 const page = readFileSync(new URL('../../../docs/troubleshooting.md', import.meta.url), 'utf8');
 

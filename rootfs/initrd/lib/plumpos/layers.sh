@@ -2,7 +2,7 @@
 
 # The minimum RAM in addition to the kernel, and to the root if the boot loader loaded it. With less, the agent thrashes
 # or the kernel panics: a 116 MB machine fails, and a 122 MB machine joins. A node needs more to run jobs; that figure
-# is MIN_RAM_MB in node-runtime/model/manifest.ts, and the screen shows it.
+# is MIN_RAM_MB in node-runtime/common/model/manifest.ts, and the screen shows it.
 MIN_KB=74000
 # The RAM that a node needs to run well, in addition to the copy of its root.
 RESERVE_KB=160000

@@ -3,7 +3,7 @@ import os from 'node:os';
 import path from 'node:path';
 import test from 'ava';
 import { builderVerbs } from '#builder/commands/verbs.ts';
-import { runProgram } from '#runtime/cli/cli.ts';
+import { runProgram } from '#runtime/common/cli/cli.ts';
 
 const cwd = mkdtempSync(path.join(os.tmpdir(), 'plumpos-boot-'));
 const junk = path.join(cwd, 'junk.iso');

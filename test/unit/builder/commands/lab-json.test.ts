@@ -10,7 +10,7 @@ import { controlSocket } from '#builder/lab/control/lab-folder.ts';
 import type { LabRequest } from '#builder/lab/control/requests.ts';
 import { FRAME } from '#builder/lab/frames.ts';
 import { Session } from '#builder/lab/session.ts';
-import { runProgram } from '#runtime/cli/cli.ts';
+import { runProgram } from '#runtime/common/cli/cli.ts';
 
 const folder = mkdtempSync(path.join(os.tmpdir(), 'plumpos-test-'));
 const here = (name: string) => path.join(folder, name);

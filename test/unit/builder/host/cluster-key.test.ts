@@ -5,7 +5,7 @@ import path from 'node:path';
 import test from 'ava';
 import { readKeyIfThere } from '#builder/host/cluster-key.ts';
 import { joinArgument } from '#builder/lab/boot-image.ts';
-import { encodeJoinCode, SECRET_BYTES } from '#runtime/model/join-code.ts';
+import { encodeJoinCode, SECRET_BYTES } from '#runtime/common/model/join-code.ts';
 
 test("a network boot uses the key file's first line, rejects an invalid file and accepts a missing one", async (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-test-'));

@@ -1,7 +1,7 @@
 // Tests how the Debian archive is chosen from the environment and the host's apt sources.
 import { writeFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
-import type { PlumpError } from '#runtime/base/errors.ts';
+import type { PlumpError } from '#runtime/common/base/errors.ts';
 import { debianSources, environmentSources } from '#builder/host/debian-sources.ts';
 import { folderWith } from '../../../helpers/folder-with.ts';
 

@@ -15,7 +15,7 @@ import { CONTROL } from '#builder/lab/control/wire.ts';
 import { attachProgram } from '#builder/lab/control/attach.ts';
 import { FRAME } from '#builder/lab/frames.ts';
 import { Session } from '#builder/lab/session.ts';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 
 const never = new AbortController().signal;
 

@@ -7,7 +7,7 @@ import { perName, fraction, wholeNumber } from '#builder/lab/room/per-name.ts';
 import { allSeats, seat } from '#builder/lab/room/seats.ts';
 import { makeBootMenu } from '#builder/plan/boot-menu.ts';
 import { renderMenu } from '#builder/render/menus.ts';
-import { PlumpError } from '#runtime/base/errors.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 
 test('a value for one machine overrides the value for all machines', (t) => {
   const memory = perName('memory', ['300', 'n2=128', 'head=900', 'n2=200'], wholeNumber(64));

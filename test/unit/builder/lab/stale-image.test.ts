@@ -6,7 +6,7 @@ import { sourceNewerThan } from '#builder/lab/stale-image.ts';
 import { folderWith } from '../../../helpers/folder-with.ts';
 
 test('an image is stale after a change of a source or an add-on, until the next build', (t) => {
-  const sources = ['node-runtime/home/a.ts', 'packages/list'];
+  const sources = ['node-runtime/jobs/home/a.ts', 'packages/list'];
   const root = folderWith(t, [...sources, 'test/a.ts', 'final/plumpos.iso']);
   let time = Date.now() / 1000;
   const afterChangeOf = (name: string) => {

@@ -9,7 +9,7 @@ import { encodeEthernet, EthernetReader } from '#builder/lab/switch/ethernet-str
 import { startCapture } from '#builder/lab/switch/capture.ts';
 import { openPort } from '#builder/lab/switch/switch-socket.ts';
 import { Switch } from '#builder/lab/switch/switch.ts';
-import { systemClock } from '#runtime/base/clock.ts';
+import { systemClock } from '#runtime/common/base/clock.ts';
 import { VirtualClock } from '../../../helpers/virtual-clock.ts';
 
 /** Builds a frame between numbered stations. 255 is the broadcast address. */

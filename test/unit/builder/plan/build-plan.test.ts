@@ -3,7 +3,7 @@ import path from 'node:path';
 import test from 'ava';
 import { BUILD_OPTIONS } from '#builder/plan/build-options.ts';
 import { makeBasePlan } from '#builder/plan/build-plan.ts';
-import { parseOptions } from '#runtime/cli/options.ts';
+import { parseOptions } from '#runtime/common/cli/options.ts';
 
 const root = path.resolve(import.meta.dirname, '../../../..');
 const planWith = (...texts: string[]) => {

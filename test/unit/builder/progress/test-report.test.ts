@@ -2,7 +2,7 @@
 import test from 'ava';
 import { jsonReport, textReport } from '#builder/progress/test-report.ts';
 import { builderVerbs } from '#builder/commands/verbs.ts';
-import { runProgram } from '#runtime/cli/cli.ts';
+import { runProgram } from '#runtime/common/cli/cli.ts';
 
 function recorder() {
   const out: string[] = [];

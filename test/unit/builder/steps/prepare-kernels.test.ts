@@ -9,7 +9,7 @@ import { chooseModules } from '#builder/plan/module-choice.ts';
 import { hashKernelSource } from '#builder/steps/kernel-part.ts';
 import { chosenModules } from '#builder/steps/pack-modules.ts';
 import { inspectKernel, type PreparedKernel } from '#builder/steps/prepare-kernels.ts';
-import type { PlumpError } from '#runtime/base/errors.ts';
+import type { PlumpError } from '#runtime/common/base/errors.ts';
 import { folderWith } from '../../../helpers/folder-with.ts';
 import { bzImage, kernelModule, withConfig } from '../../../helpers/kernel-bytes.ts';
 

@@ -43,13 +43,13 @@ test('any command that fails ends the run of CI', async (t) => {
 });
 
 test('a change to the host, CRIU, capture or homefs gets a virtual cluster with a head, and no other does', (t) => {
-  for (const directory of ['host', 'criu', 'capture', 'jobs/homefs'])
+  for (const directory of ['jobs/host', 'system/criu', 'policy/capture', 'jobs/homefs'])
     t.deepEqual(orderFor([`node-runtime/${directory}/a.c`]).slice(0, 3), ['lint', 'unit', 'cluster/everyday']);
-  t.deepEqual(orderFor(['node-runtime/web/a.ts']).slice(0, 3), ['lint', 'unit', 'web']);
+  t.deepEqual(orderFor(['node-runtime/tools/web/a.ts']).slice(0, 3), ['lint', 'unit', 'web']);
 });
 
 test('CI runs the other parts after test all, owners first, and then in an order that depends on the commit', (t) => {
-  const files = ['node-runtime/admit/a.ts'];
+  const files = ['node-runtime/network/admit/a.ts'];
   const order = orderFor(files);
   const all = allStages(root).flatMap(({ name }) => (name === 'cluster/iso' ? [] : name));
   t.deepEqual(order.slice(0, all.length).toSorted(), all.toSorted());
@@ -60,5 +60,5 @@ test('CI runs the other parts after test all, owners first, and then in an order
 });
 
 test('CI runs a 586 after the owners of the change, if its kernel is in the cache', (t) => {
-  t.deepEqual(orderFor(['node-runtime/web/a.ts'], 'a', true).slice(2, 4), ['web', 'i586']);
+  t.deepEqual(orderFor(['node-runtime/tools/web/a.ts'], 'a', true).slice(2, 4), ['web', 'i586']);
 });

@@ -1,7 +1,7 @@
 // Tests when the queue of a test run starts its stages, on a virtual clock with two CPUs.
 import test from 'ava';
 import { type QueueDeps, runQueue } from '#builder/testing/queue.ts';
-import { sleep } from '#runtime/base/clock.ts';
+import { sleep } from '#runtime/common/base/clock.ts';
 import { VirtualClock } from '../../../helpers/virtual-clock.ts';
 
 /** A stage is named by a letter and its cost in seconds. One with a capital letter runs alone. */

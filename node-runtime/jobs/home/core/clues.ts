@@ -1,0 +1,78 @@
+// Predicts from a command's text what it will do with things that members cannot share.
+import path from 'node:path';
+
+/** A command, with the lines of its script that the deputy selected (system/native/clues.c). All text is latin1. */
+export interface CommandText {
+  readonly cwd: string;
+  readonly argv: readonly string[];
+  readonly env: readonly string[];
+  readonly lines: readonly string[];
+}
+
+/** What a command appears to do. All paths are absolute. */
+export interface Clues {
+  /** The paths that it locks with flock(1). */
+  readonly locked: readonly string[];
+  /** Its script calls the function `flock`, whose argument may be a file or a directory. */
+  readonly callsFlock: boolean;
+  /** It looks up System V semaphores, message queues or shared memory. */
+  readonly usesSystemV: boolean;
+  /** The files whose names are those of SQLite databases. */
+  readonly databases: readonly string[];
+  /** It switches a database to WAL mode. */
+  readonly asksForWal: boolean;
+  /** The entries of /dev/shm that it names, and whether a whole argument names them. */
+  readonly sharedMemory: readonly { readonly path: string; readonly isArgument: boolean }[];
+}
+
+/** These limits bound the time that a huge command line takes. */
+const MAX_ARGS = 256;
+const MAX_TEXT_BYTES = 32 * 1024;
+/** The maximum number of paths of each kind. */
+const MAX_CLUE_PATHS = 16;
+
+const SEPARATORS = /[\s'"`;|&()<>=,:?]+/;
+const DATABASE = /.\.(?:db3?|sqlite3?)$/;
+const SHARED_MEMORY = /^\/dev\/shm\/[^/]+/;
+const FLOCK =
+  /\bflock(?: +(?:-[a-zA-Z]*[wE]|--(?:wait|timeout|conflict-exit-code)) +\S+| +-\S+){0,8} +["']?([^\s'"`;|&()<>]{1,4096})/g;
+/** The calls as C, Perl and PHP name them, and the modules of Python and Perl. */
+const SYSTEM_V = /\b(?:(?:sem|msg|shm)get|sem_get|msg_get_queue|sysv_ipc|IPC::(?:SysV|Semaphore|Msg|Share\w*))\b/;
+
+export function findClues({ cwd, argv, env, lines }: CommandText): Clues {
+  const args = argv.slice(0, MAX_ARGS);
+  const command = args.join(' ').slice(0, MAX_TEXT_BYTES);
+  const text = `${command}\n${lines.join('\n').slice(0, MAX_TEXT_BYTES)}`;
+  const words = text.split(SEPARATORS);
+  const files = (names: readonly string[]) =>
+    names.slice(0, MAX_ARGS).flatMap((name) => resolved(name, cwd, env) ?? []);
+  const values = args.map((arg) => (arg.startsWith('-') ? arg.slice(arg.indexOf('=') + 1) : arg));
+  const inMemory = (names: readonly string[]) => distinct(names.flatMap((name) => SHARED_MEMORY.exec(name) ?? []));
+  const named = inMemory([cwd, ...values]);
+  const variables = env.slice(0, MAX_ARGS).map((entry) => entry.slice(entry.indexOf('=') + 1));
+  return {
+    locked: distinct(files([...text.matchAll(FLOCK)].map(([, name = '']) => name))),
+    callsFlock: /\bflock ?\(/.test(text),
+    usesSystemV: SYSTEM_V.test(text),
+    databases: distinct(files([...values, ...words].filter((word) => DATABASE.test(word) && !/[\s'"]/.test(word)))),
+    asksForWal: /journal_mode\W{1,4}wal/i.test(text),
+    sharedMemory: inMemory([...named, ...words, ...variables]).map((entry) => ({
+      path: entry,
+      isArgument: named.includes(entry),
+    })),
+  };
+}
+
+/** Expands `~/` and exported variables. Returns undefined if the name depends on anything else. */
+function resolved(name: string, cwd: string, env: readonly string[]): string | undefined {
+  const valueOf = (key: string) => env.find((entry) => entry.startsWith(`${key}=`))?.slice(key.length + 1);
+  if (name.length > 1024) return undefined;
+  const expanded = name
+    .replace(/^~\//, '$HOME/')
+    .replace(/\$\{(\w+)\}|\$(\w+)/g, (whole, braced?: string, bare?: string) => valueOf(braced ?? bare ?? '') ?? whole);
+  return /[$*{]/.test(expanded) || expanded.length > 2048 ? undefined : path.resolve(cwd, expanded);
+}
+
+function distinct(paths: readonly string[]): string[] {
+  return [...new Set(paths)].slice(0, MAX_CLUE_PATHS);
+}

@@ -1,0 +1,47 @@
+// Creates the services on which all features of a home build.
+import { messageOf } from '../../../common/base/errors.ts';
+import type { Job } from '../../job/core/job.ts';
+import { Access } from './access.ts';
+import { Ending } from './end.ts';
+import type { HomeDeps } from './home-deps.ts';
+import type { JobHook } from './hooks.ts';
+import { HostLiveness } from './host-liveness.ts';
+import type { HostReport } from './host-reports.ts';
+import { JobLife } from './job-life.ts';
+import { JobRecords } from './job-records.ts';
+import { JobTable } from './job-table.ts';
+import { Lanes } from './lanes.ts';
+import { LimitNotices } from './limit-notices.ts';
+import { withLivenessTracking } from './liveness-tracking.ts';
+import { StaleCopies } from './stale-copies.ts';
+
+export type HomeParts = ReturnType<typeof createHomeParts>;
+
+/** The dependencies and services that one part of a home uses. */
+export type Uses<Name extends keyof HomeParts> = Readonly<Pick<HomeParts, Name>>;
+
+/** Each service is given only those that precede it. The caller fills `hooks` before the first job changes. */
+export function createHomeParts(given: HomeDeps, recovered: readonly Job[], hooks: readonly JobHook[]) {
+  const { clock, event, members, settings } = given;
+  const liveness = new HostLiveness(clock, given.memory, () => given.members());
+  const host = (member: string) => withLivenessTracking(given.host(member), () => liveness.heard(member));
+  const onJournalError = (error: unknown) => event('job.journal', `cannot update the job journal: ${messageOf(error)}`);
+  const table = new JobTable(given.journal, recovered, onJournalError);
+  const isAlive = (member: string) => members().some(({ overlay, state }) => overlay === member && state === 'alive');
+  const lanes = new Lanes({ ...given, host, table, isAlive });
+  const access = new Access({
+    ...given,
+    jobs: () => table.all(),
+    answers: (member) => liveness.answers(member),
+    isAlive,
+    onWithdrawn: (member, user) => lanes.withdrawn(member, user),
+    lingerMs: () => settings().lingerMs,
+    onError: (error) => event('job.trouble', messageOf(error)),
+  });
+  const base = { ...given, host, liveness, table, lanes, access, hooks, reports: new Map<string, HostReport>() };
+  const life = new JobLife(base);
+  const records = new JobRecords(base);
+  const staleCopies = new StaleCopies({ ...base, life, records });
+  const ending = new Ending({ ...base, life, staleCopies });
+  return { ...base, life, records, staleCopies, ending, limitNotices: new LimitNotices(base) };
+}

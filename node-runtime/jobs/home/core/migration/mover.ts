@@ -1,0 +1,309 @@
+// Admits migrations: checks that a job can move, chooses its target and limits the concurrent migrations per member.
+import { sleep } from '../../../../common/base/clock.ts';
+import { messageOf, PlumpError } from '../../../../common/base/errors.ts';
+import { isUrgentReason, type OffloadRequest } from '../../../../common/model/guest.ts';
+import type { MoveProgress, MoveReport, WhyView } from '../../../../common/model/job.ts';
+import type { Uses } from '../home-parts.ts';
+import { currentRef, type Job, moveOf } from '../../../job/core/job.ts';
+import { bestCandidates, cpuBlockers, placementBlockers, type Need, type Candidate } from '../placement.ts';
+import { FairSemaphore } from '../fair-semaphore.ts';
+import { barOn } from '../batch-bars.ts';
+import { mayBeOn, moveBlocker, unlikeCpuReasons } from '../constraints.ts';
+import { CpuError, needOfMove } from './move-need.ts';
+import { currentCopyIn } from '../host-reports.ts';
+import { type MoveDeps, moveJob, UnmovableError } from './move.ts';
+import { Steps } from '../transfer/steps.ts';
+import { hasEnded, isInTransit, isStarting } from '../../../job/core/job-state.ts';
+
+type Deps = MoveDeps & Uses<'random' | 'places' | 'settings'>;
+
+/** The maximum number of waiting migrations per member, and of stored reports. */
+const MAX_WAITING = 256;
+/** The maximum number of targets that are tried for `best`. */
+const MAX_TRIES = 3;
+const POLL_INTERVAL_MS = 100;
+/** How long a job is assumed to stay unmovable after a dump has shown that. Checking again costs a whole dump. */
+const PIN_MS = 600_000;
+/** The suffix of the `job.moved` event for each of the balancer's reasons. */
+const REASON_SUFFIX = {
+  load: ' for load',
+  memory: ' for memory',
+  leave: ' for leaving',
+  files: ' for its files',
+} as const;
+
+/** Why the balancer wants a migration. It has reserved no capacity for a process that it has just captured. */
+type Automatic = Pick<OffloadRequest, 'why' | 'reservationId'>;
+
+/** The target of a migration. `given` is the balancer's request if the migration is automatic. */
+export type Destination = 'best' | { readonly member: string; readonly given?: Automatic };
+
+export class Mover {
+  readonly #home: Deps;
+  readonly #slots = new Map<string, FairSemaphore>();
+  readonly #inProgress = new Set<string>();
+  /** Jobs that a user has asked to migrate. Nothing else starts to move them until that request is answered. */
+  readonly #requested = new Set<string>();
+  /** The steps of each job's current or last migration. */
+  readonly #steps = new WeakMap<Job, Steps>();
+  /** Jobs whose host is waiting to be rid of them. */
+  readonly #urgent = new WeakSet<Job>();
+  /** Jobs that a migration attempt has shown to be unmovable, with the reason and its expiry time. */
+  readonly #pins = new WeakMap<Job, { readonly text: string; readonly untilMs: number }>();
+  /** The reports of the latest migrations, oldest first. */
+  readonly reports: MoveReport[] = [];
+
+  constructor(home: Deps) {
+    this.#home = home;
+  }
+
+  /**
+   * Migrates a job to the given member or to the best other one, and resolves when it runs there.
+   * @throws PlumpError PLUMP_REFUSED with the reason why it stays, or PLUMP_BUSY if it is already migrating
+   */
+  async move(job: Job, to: Destination): Promise<MoveReport> {
+    checkRunning(job);
+    if (this.#isTaken(job)) throw alreadyMoving(job);
+    return await this.#moveNow(job, to);
+  }
+
+  /**
+   * Moves a job for `plumpos migrate`. A user cannot foresee an automatic migration, so the request waits for it. If
+   * that migration takes the job where the user wants it, its report is the answer.
+   * @throws PlumpError as {@link move} does, but PLUMP_BUSY only while the job starts or another request is under way
+   */
+  async moveOnRequest(job: Job, to: Destination): Promise<MoveReport> {
+    checkRunning(job);
+    if (this.#requested.has(job.id)) throw alreadyMoving(job);
+    this.#requested.add(job.id);
+    try {
+      const lastReport = () => this.reports.findLast(({ id }) => id === job.id);
+      const before = lastReport();
+      while (!hasEnded(job) && this.#isMigrating(job)) await sleep(this.#home.clock, POLL_INTERVAL_MS, this.#home.stop);
+      checkRunning(job);
+      const report = lastReport();
+      if (report !== undefined && report !== before && (to === 'best' || to.member === job.host)) return report;
+      return await this.#moveNow(job, to);
+    } finally {
+      this.#requested.delete(job.id);
+    }
+  }
+
+  async #moveNow(job: Job, to: Destination): Promise<MoveReport> {
+    this.#inProgress.add(job.id);
+    try {
+      const targets = await this.#targets(job, to);
+      if (to === 'best' || to.given === undefined) return await this.#tryTargets(job, targets);
+      // The balancer's reservation expires within seconds, so it cannot wait for other migrations.
+      if (
+        to.given.reservationId !== undefined &&
+        this.#slotsFor(job.host, to.member).some((semaphore) => semaphore.isFull())
+      )
+        throw new PlumpError('PLUMP_BUSY', 'too many migrations are in progress');
+      return await this.#tryTargets(job, targets, to.given);
+    } finally {
+      this.#inProgress.delete(job.id);
+    }
+  }
+
+  /**
+   * Like {@link move}, but first waits for a start or migration that is in progress. `where` is called after that, and
+   * returns undefined if the job should stay where it then is.
+   */
+  async moveAfter(job: Job, where: () => Destination | undefined): Promise<void> {
+    const { clock, stop } = this.#home;
+    while (!hasEnded(job) && (isStarting(job) || this.#isTaken(job))) await sleep(clock, POLL_INTERVAL_MS, stop);
+    const to = !hasEnded(job) ? where() : undefined;
+    if (to !== undefined) await this.move(job, to);
+  }
+
+  /** Runs `work` after any migration of the job that is in progress, and lets none begin until it has finished. */
+  async withoutMoves<T>(job: Job, work: (isUrgent: () => boolean) => Promise<T>): Promise<T> {
+    while (!hasEnded(job) && this.#isTaken(job)) await sleep(this.#home.clock, POLL_INTERVAL_MS, this.#home.stop);
+    checkRunning(job);
+    this.#inProgress.add(job.id);
+    try {
+      return await work(() => this.#urgent.has(job));
+    } finally {
+      this.#inProgress.delete(job.id);
+    }
+  }
+
+  /** Takes a job off a host that expels it or shuts down: to the best member, or else home. */
+  async takeAway(job: Job, host: string): Promise<void> {
+    const away = (to: Destination) => this.moveAfter(job, () => (job.host === host ? to : undefined));
+    await this.urgently(job, () => away('best').catch(() => away({ member: this.#home.self })));
+  }
+
+  /** Cuts short any pre-copy of the job while `work` runs. */
+  async urgently(job: Job, work: () => Promise<void>): Promise<void> {
+    this.#urgent.add(job);
+    try {
+      await work();
+    } finally {
+      this.#urgent.delete(job);
+    }
+  }
+
+  /** Returns how far the job's migration has come. It has no step while none is under way. */
+  async progress(job: Job): Promise<MoveProgress> {
+    const steps = this.#steps.get(job);
+    const move = moveOf(job);
+    if (steps === undefined || move === undefined) return {};
+    const { current: step, done } = steps;
+    const round = done.filter(({ name }) => name === 'precopy').length + 1;
+    const to = this.#home.liveness.name(move.to);
+    const views = step === 'precopy' || step === 'dump' ? await this.#home.host(job.host).list() : [];
+    return { to, step, ...(step === 'precopy' && { round }), ...currentCopyIn(views, job)?.transfer };
+  }
+
+  #isTaken(job: Job): boolean {
+    return this.#isMigrating(job) || this.#requested.has(job.id);
+  }
+
+  #isMigrating(job: Job): boolean {
+    return this.#inProgress.has(job.id) || isInTransit(job);
+  }
+
+  /** The reasons why the job cannot migrate to any member. The list is empty if it can. */
+  async #cantmove(job: Job, all: readonly Candidate[]): Promise<string[]> {
+    const here = all.find(({ overlay }) => overlay === job.host);
+    const immobile = here?.immobile === undefined ? [] : [`${here.name} ${here.immobile}`];
+    const pin = this.temporaryPin(job);
+    return [...job.pinned, ...immobile, ...(pin === undefined ? [] : [pin]), ...(await this.held(job))].map(asCantmove);
+  }
+
+  temporaryPin(job: Job): string | undefined {
+    const pin = this.#pins.get(job);
+    return pin !== undefined && pin.untilMs > this.#home.clock.now() ? pin.text : undefined;
+  }
+
+  /** Asks the host which of the job's resources prevent a migration. */
+  held(job: Job): Promise<readonly string[]> {
+    return this.#home.host(job.host).cantmove(currentRef(this.#home.self, job));
+  }
+
+  /** The reasons why the job cannot migrate at all, and why it cannot migrate to each other member. */
+  async why(job: Job): Promise<WhyView> {
+    const all = await this.#home.places();
+    const reasons = await this.#cantmove(job, all);
+    const others = all.filter(({ overlay }) => overlay !== job.host);
+    const need = { ...(await needOfMove(this.#home, job, reasons.length > 0 ? [] : others)), cores: job.spec.cores };
+    const members = others.map((candidate) => ({
+      name: candidate.name,
+      reasons: this.#blockers(job, candidate, need).map(asCantmove),
+    }));
+    return { reasons, members };
+  }
+
+  /** A job may always return home, whatever its mask says. */
+  #blockers(job: Job, candidate: Candidate, need: Need): string[] {
+    const masked = candidate.self ? undefined : moveBlocker(this.#home, job, candidate.overlay);
+    return [...(masked === undefined ? [] : [masked]), ...placementBlockers(candidate, need)];
+  }
+
+  async #targets(job: Job, to: Destination): Promise<Candidate[]> {
+    const { places, random, liveness } = this.#home;
+    const all = await places();
+    const reasons = await this.#cantmove(job, all);
+    if (reasons.length > 0) throw new PlumpError('PLUMP_REFUSED', reasons.join('; '));
+    // A job that is rescued or evicted may go to a member with fewer CPUs than it reserves.
+    const cores = this.#requested.has(job.id) && !this.#urgent.has(job) ? job.spec.cores : undefined;
+    if (to === 'best') {
+      const allowed = all.filter(({ overlay }) => overlay !== job.host && mayBeOn(this.#home, job, overlay));
+      const others = allowed.filter((candidate) => barOn(candidate, job.batchBars) === undefined);
+      const need = { ...(await needOfMove(this.#home, job, others)), cores };
+      const best = bestCandidates(others, need, random).slice(0, MAX_TRIES);
+      if (best.length > 0) return best;
+      const blockers = allowed.flatMap((candidate) => this.#blockers(job, candidate, need));
+      const why = [...blockers, ...unlikeCpuReasons(this.#home, job)].join('; ');
+      throw new PlumpError('PLUMP_REFUSED', asCantmove(`no other member can take it${why && `: ${why}`}`));
+    }
+    const name = liveness.name(to.member);
+    if (to.member === job.host) throw new PlumpError('PLUMP_REFUSED', `it is on ${name} already`);
+    const candidate = all.find(({ overlay }) => overlay === to.member);
+    if (candidate === undefined) throw new PlumpError('PLUMP_REFUSED', `${name} does not answer`);
+    const need = { ...(await needOfMove(this.#home, job, [candidate])), cores };
+    const [blocker] = this.#blockers(job, candidate, need);
+    if (blocker === undefined) return [candidate];
+    throw new (cpuBlockers(candidate, need).includes(blocker) ? CpuError : PlumpError)(
+      'PLUMP_REFUSED',
+      asCantmove(blocker),
+    );
+  }
+
+  async #tryTargets(job: Job, targets: readonly Candidate[], given?: Automatic): Promise<MoveReport> {
+    const errors: unknown[] = [];
+    for (const target of targets) {
+      try {
+        return await this.#moveWithSlots(job, target.overlay, given);
+      } catch (error) {
+        errors.push(error);
+        if (error instanceof UnmovableError)
+          this.#pins.set(job, { text: error.message, untilMs: this.#home.clock.now() + PIN_MS });
+        if (hasEnded(job) || job.host === target.overlay || this.temporaryPin(job) !== undefined) break;
+      }
+    }
+    const { event, liveness } = this.#home;
+    const text = `job ${job.deputy.pid} stays on ${liveness.name(job.host)}: ${messageOf(errors[0])}`;
+    event('job.stays', text, { pid: job.deputy.pid });
+    throw errors[0];
+  }
+
+  /** Takes a migration slot for both members and migrates. Slots are taken in sorted order to prevent deadlock. */
+  async #moveWithSlots(job: Job, to: string, given?: Automatic): Promise<MoveReport> {
+    const semaphores = this.#slotsFor(job.host, to);
+    const entered: FairSemaphore[] = [];
+    try {
+      for (const semaphore of semaphores) {
+        await semaphore.enter(this.#home.stop, () => {});
+        entered.push(semaphore);
+      }
+      // Wait for pending signals to be delivered, so that none reaches both copies.
+      while (!hasEnded(job) && job.signals.length > 0) await sleep(this.#home.clock, POLL_INTERVAL_MS, this.#home.stop);
+      checkRunning(job);
+      const steps = new Steps(this.#home.clock);
+      this.#steps.set(job, steps);
+      const isUrgent = () => this.#urgent.has(job) || (given !== undefined && isUrgentReason(given.why));
+      const report = await moveJob(this.#home, job, to, { steps, reservationId: given?.reservationId, isUrgent });
+      this.reports.push(report);
+      if (this.reports.length > MAX_WAITING) this.reports.shift();
+      const text = `job ${report.pid} moved from ${report.from} to ${report.to}`;
+      const why = given && REASON_SUFFIX[given.why];
+      this.#home.event('job.moved', `${text}${why ?? ''}`, { ...report, ...(given ? { why: given.why } : {}) });
+      return report;
+    } finally {
+      for (const semaphore of entered) semaphore.leave();
+    }
+  }
+
+  #slotsFor(from: string, to: string): FairSemaphore[] {
+    return [...new Set([from, to])].toSorted().map((member) => this.#slotsOf(member));
+  }
+
+  #slotsOf(member: string): FairSemaphore {
+    let semaphore = this.#slots.get(member);
+    if (semaphore === undefined) {
+      semaphore = new FairSemaphore(
+        () => this.#home.settings().movesPerMember,
+        () => MAX_WAITING,
+      );
+      this.#slots.set(member, semaphore);
+    }
+    return semaphore;
+  }
+}
+
+/** The prefix comes from openMosix's /proc/PID/cantmove. */
+function asCantmove(reason: string): string {
+  return `cantmove: ${reason}`;
+}
+
+function alreadyMoving(job: Job): PlumpError {
+  return new PlumpError('PLUMP_BUSY', `job ${job.deputy.pid} is already migrating`);
+}
+
+function checkRunning(job: Job): void {
+  if (hasEnded(job)) throw new PlumpError('PLUMP_REFUSED', `job ${job.deputy.pid} has ended`);
+  if (isStarting(job)) throw new PlumpError('PLUMP_BUSY', `job ${job.deputy.pid} is still starting`);
+}

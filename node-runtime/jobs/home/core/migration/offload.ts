@@ -1,0 +1,91 @@
+// Handles a balancer's request to migrate one of this home's jobs.
+import { withoutControls } from '../../../../common/base/controls.ts';
+import { messageOf, PlumpError } from '../../../../common/base/errors.ts';
+import { isUrgentReason, type OffloadRequest, type OffloadResult } from '../../../../common/model/guest.ts';
+import type { Uses } from '../home-parts.ts';
+import { currentRef, type Job } from '../../../job/core/job.ts';
+import { coresBlockers, LOCKED } from '../placement.ts';
+import { moveBlocker } from '../constraints.ts';
+import { TargetError } from './move.ts';
+import type { Mover } from './mover.ts';
+import { CpuError } from './move-need.ts';
+import { traitsOf } from '../job-traits.ts';
+
+export type OffloadDeps = Uses<
+  'self' | 'clock' | 'host' | 'stop' | 'event' | 'members' | 'settings' | 'balance' | 'liveness'
+>;
+
+/** The reason why home forbids this automatic migration, or undefined if it allows it. */
+export function objection(home: OffloadDeps, job: Job, { to, why }: OffloadRequest): string | undefined {
+  const { stay, stayHome } = home.settings();
+  const { pinned, options } = job;
+  if (pinned.length > 0) return pinned.find((reason) => reason !== LOCKED) ?? LOCKED;
+  if (typeof options.where === 'object' && !options.where.includes(to))
+    return 'it was started for other members (--on)';
+  const blocker = moveBlocker(home, job, to);
+  if (blocker !== undefined) return blocker;
+  const target = home.members().find(({ overlay }) => overlay === to);
+  const [tooFew] = target === undefined || isUrgentReason(why) ? [] : coresBlockers(target, job.spec.cores);
+  if (tooFew !== undefined) return tooFew;
+  // stay and lstay apply only to optional migrations. A guest that stayed on a leaving host would be killed.
+  if (why === 'leave') return undefined;
+  if (stay) return 'its home has disabled automatic migration (stay)';
+  return stayHome && to !== home.self ? 'its home keeps its jobs (lstay)' : undefined;
+}
+
+/** Checks the request against the job's policy and home's settings, and then migrates the job in the usual way. */
+export async function offload(
+  home: OffloadDeps,
+  mover: Mover,
+  job: Job,
+  request: OffloadRequest,
+): Promise<OffloadResult> {
+  const reason = objection(home, job, request);
+  if (reason !== undefined) return { outcome: 'stays', text: reason };
+  // `busy` rather than `stays`, because the job may go to another member and needs no cooldown.
+  if (request.why !== 'leave' && home.balance?.allows(request.to) === false)
+    return { outcome: 'busy', text: `its home avoids ${home.liveness.name(request.to)} after a recent failure` };
+  const before = job.lastGeneration;
+  try {
+    const { stillMs } = await mover.move(job, { member: request.to, given: request });
+    return { outcome: 'moved', stillMs };
+  } catch (error) {
+    home.stop.throwIfAborted();
+    const text = sanitise(messageOf(error));
+    if (error instanceof CpuError) {
+      // The job needs no cooldown once its host knows which CPUs to avoid.
+      const told = home.host(job.host).steer(currentRef(home.self, job), traitsOf(home.clock, job));
+      return {
+        outcome: await told.then(
+          () => 'busy' as const,
+          () => 'stays' as const,
+        ),
+        text,
+      };
+    }
+    const begun = job.lastGeneration > before;
+    const outcome = mover.temporaryPin(job) !== undefined ? 'stays' : outcomeOf(error, begun);
+    // A migration that began has already produced its own event.
+    if (outcome !== 'stays') return { outcome, ...(begun && { begun }), text };
+    const { pid } = job.deputy;
+    const [from, to] = [job.host, request.to].map((member) => home.liveness.name(member));
+    home.event('job.stays', `job ${pid} stays on ${from}, which would send it to ${to}: ${text}`, { pid });
+    return { outcome, ...(begun && { begun }), text };
+  }
+}
+
+/**
+ * Tells the balancer who is to blame. An error of the target is `failed`, unless its reservation had merely expired.
+ * Nobody is blamed (`busy`) if the job has ended or has no migration slot. Other errors after the start, such as a
+ * failed image transfer, may be either member's fault and are `aborted`.
+ */
+function outcomeOf(error: unknown, begun: boolean): OffloadResult['outcome'] {
+  const isTransient = error instanceof PlumpError && (error.code === 'PLUMP_BUSY' || error.code === 'PLUMP_STOPPED');
+  if (error instanceof TargetError) return isTransient ? 'aborted' : 'failed';
+  if (isTransient) return 'busy';
+  return begun ? 'aborted' : 'stays';
+}
+
+function sanitise(text: string): string {
+  return withoutControls(text).slice(0, 1000);
+}

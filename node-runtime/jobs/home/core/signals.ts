@@ -1,0 +1,94 @@
+// Delivers signals to jobs, and queues them while a job starts or migrates.
+import { sleep } from '../../../common/base/clock.ts';
+import { PlumpError } from '../../../common/base/errors.ts';
+import type { Uses } from './home-parts.ts';
+import { currentRef, type HeldSignal, type Job, SIGKILL_STATUS } from '../../job/core/job.ts';
+import { isInTransit, isSettled, originOf } from '../../job/core/job-state.ts';
+import type { JobHook } from './hooks.ts';
+
+type Deps = Uses<'self' | 'clock' | 'stop' | 'host' | 'newToken' | 'table' | 'ending'>;
+
+const SIGKILL = 9;
+const RETRY_DELAY_MS = 1000;
+
+/**
+ * A migrating job has two stopped copies, of which only one will continue. Signals are therefore queued in the journal
+ * and delivered to that copy afterwards. SIGKILL does not wait: it ends the job and all of its copies.
+ */
+export class Signals implements JobHook {
+  readonly #home: Deps;
+  /** The callers of {@link send} that are still waiting, by the signal's token. */
+  readonly #senders = new Map<string, PromiseWithResolvers<void>>();
+  readonly #delivering = new WeakSet<Job>();
+
+  constructor(home: Deps) {
+    this.#home = home;
+  }
+
+  /**
+   * Resolves when the signal is delivered, or is queued for delivery after a start or migration.
+   * @throws PlumpError if the job's host is unreachable or refuses
+   */
+  async send(job: Job, signal: number): Promise<void> {
+    if (signal === SIGKILL && isMigrating(job)) return this.#kill(job);
+    const held = { signal, token: this.#home.newToken() };
+    const sender = Promise.withResolvers<void>();
+    this.#senders.set(held.token, sender);
+    job.signals = [...job.signals, held];
+    await this.#home.table.update(job);
+    this.#deliver(job);
+    await sender.promise.finally(() => this.#senders.delete(held.token));
+  }
+
+  running(job: Job): void {
+    this.#deliver(job);
+  }
+
+  /** Delivers the queued signals in order, for as long as the job is neither starting nor migrating. */
+  #deliver(job: Job): void {
+    if (this.#delivering.has(job)) return;
+    this.#delivering.add(job);
+    this.#deliverAll(job).catch(() => {
+      // The agent is stopping. The remaining signals are in the journal.
+    });
+  }
+
+  async #deliverAll(job: Job): Promise<void> {
+    try {
+      for (let next = job.signals[0]; next !== undefined && isSettled(job); next = job.signals[0])
+        await this.#deliverOne(job, next);
+    } finally {
+      this.#delivering.delete(job);
+      for (const { token } of job.signals) this.#senders.get(token)?.resolve();
+    }
+  }
+
+  async #deliverOne(job: Job, { signal, token }: HeldSignal): Promise<void> {
+    const { host, self, table, clock, stop } = this.#home;
+    const sender = this.#senders.get(token);
+    try {
+      await host(job.host).signal(currentRef(self, job), signal, token);
+    } catch (error) {
+      const code = error instanceof PlumpError ? error.code : undefined;
+      // Keep the signal queued if a migration has just begun, or if no caller is left to report a silent host to.
+      if (code === 'PLUMP_BUSY' || (code === 'PLUMP_UNREACHABLE' && sender === undefined)) {
+        sender?.resolve();
+        if (signal === SIGKILL && isMigrating(job)) return this.#kill(job);
+        return isSettled(job) ? sleep(clock, RETRY_DELAY_MS, stop) : undefined;
+      }
+      sender?.reject(error);
+    }
+    sender?.resolve();
+    job.signals = job.signals.filter((held) => held.token !== token);
+    await table.update(job);
+  }
+
+  /** Kills every copy of the job, and abandons its migration. */
+  async #kill(job: Job): Promise<void> {
+    await this.#home.ending.end(job, { status: SIGKILL_STATUS, text: '' });
+  }
+}
+
+function isMigrating(job: Job): boolean {
+  return isInTransit(job) || originOf(job) === 'checkpoint' || originOf(job) === 'retry';
+}

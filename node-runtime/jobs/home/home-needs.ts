@@ -1,0 +1,106 @@
+// Finds what a command needs that only its home has, so that the job gives the same result as the plain command.
+import { lstatSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { textOf } from '../../common/base/byte-text.ts';
+import { mountOf, touchedMounts } from '../job/core/home-mounts.ts';
+import type { UnfollowedMount } from '../../common/model/guest-ops.ts';
+import type { HomeMount } from '../../common/model/job-spec.ts';
+import { findClues } from './core/clues.ts';
+import { withFileOn } from './linux/file-on-mount.ts';
+import type { RunRequest } from './wire/decode.ts';
+
+/** What a command needs of its home. */
+export interface HomeNeeds {
+  /** The things that it uses and that keep it at home, each with the reason. */
+  readonly used: readonly UnfollowedMount[];
+  /** Messages for the user. */
+  readonly notes: readonly string[];
+  /** Its SQLite databases in WAL mode. `isOpen` means that some process appears to have one open. */
+  readonly databases: readonly { readonly path: string; readonly isOpen: boolean }[];
+}
+
+/** The circumstances of a request. */
+export interface NeedsContext {
+  readonly cwd: string;
+  readonly followed: readonly HomeMount[];
+  readonly unfollowed: readonly UnfollowedMount[];
+  /** The user has chosen other members. That choice overrides a mere suspicion. */
+  readonly isSentAway: boolean;
+}
+
+export const WAL_REASON = 'a SQLite database in WAL mode works on only one member at a time';
+const DIRECTORY_LOCK_REASON = 'it may lock a directory, and such a lock holds only on one member';
+const SYSTEM_V_REASON = 'its semaphores, queues and memory exist only on this machine';
+
+/** Both `plumpos run` and a capture decide by this. */
+export function findHomeNeeds(request: RunRequest, context: NeedsContext): HomeNeeds {
+  const { argv, env, extras = [] } = request.program;
+  const clues = findClues({ cwd: context.cwd, argv, env, lines: request.clues });
+  // The deputy has found the databases that are in WAL mode already. The command may create or convert the others.
+  const walFiles = new Set([...request.databases, ...(clues.asksForWal ? clues.databases : [])]);
+  const databases = [...walFiles].map((file) => ({
+    path: file,
+    isOpen: inspect(`${file}-shm`, context, () => true) === true,
+  }));
+  const inMemory = clues.sharedMemory.map((entry) => ({ ...entry, exists: isPresent(textOf(entry.path)) }));
+  const certain = [
+    ...touchedMounts(context.unfollowed, pathsOf(context.cwd, request)).filter(({ mfs }) => mfs !== true),
+    ...extras.flatMap(({ fd, kind }) =>
+      typeof kind === 'object' && 'real' in kind ? [{ path: `descriptor ${fd}`, reason: cannotForward(fd) }] : [],
+    ),
+    ...request.unreadable.map((file) => ({ path: file, reason: 'its user may execute it, but not read it' })),
+    ...inMemory.filter(({ exists, isArgument }) => exists && isArgument).map(asSharedMemory),
+  ];
+  const suspected = [
+    ...inMemory.filter(({ exists, isArgument }) => exists !== isArgument).map(asSharedMemory),
+    ...request.specials.map((file) => ({
+      path: file,
+      reason: 'a FIFO or socket connects only processes of one member',
+    })),
+    ...clues.locked
+      .filter((file) => inspect(file, context, (opened) => statSync(opened).isDirectory()) === true)
+      .map((directory) => ({ path: directory, reason: 'a flock on a directory holds only on one member' })),
+    // With --home the user lets the job migrate, and it has System V objects of its own.
+    ...(clues.callsFlock && request.where !== 'home' ? [{ path: 'flock', reason: DIRECTORY_LOCK_REASON }] : []),
+    ...(clues.usesSystemV && request.where !== 'home' ? [{ path: 'System V IPC', reason: SYSTEM_V_REASON }] : []),
+    ...(clues.asksForWal && databases.length === 0 ? [{ path: 'SQLite', reason: WAL_REASON }] : []),
+  ];
+  return {
+    used: context.isSentAway ? certain : [...certain, ...suspected],
+    notes: request.dropped.map((fd) => `the job does not get descriptor ${fd}, which cannot reach other members`),
+    databases,
+  };
+}
+
+function asSharedMemory(entry: { readonly path: string }): UnfollowedMount {
+  return { path: entry.path, reason: 'it is in the memory of this machine' };
+}
+
+function cannotForward(fd: number): string {
+  return `it cannot be forwarded to other members (close it with ${fd}>&- if the program does not need it)`;
+}
+
+function isPresent(file: string): boolean {
+  try {
+    return lstatSync(file, { throwIfNoEntry: false }) !== undefined;
+  } catch {
+    return false;
+  }
+}
+
+function inspect<T>(file: string, { followed }: NeedsContext, use: (opened: string) => T): T | undefined {
+  const mount = mountOf(followed, file);
+  return mount === undefined || mount.remote === true ? undefined : withFileOn(textOf(mount.path), textOf(file), use);
+}
+
+/** The paths that the job may use: its directory, program, interpreters, possible file arguments and stdio files. */
+function pathsOf(cwd: string, { program: { argv, stdio, extras = [] }, files }: RunRequest): string[] {
+  const args = argv.filter((arg) => !arg.startsWith('-')).map((arg) => path.resolve(cwd, arg));
+  const descriptors = [...stdio, ...extras.map(({ kind }) => kind)];
+  return [
+    cwd,
+    ...files,
+    ...args,
+    ...descriptors.flatMap((fd) => (typeof fd === 'object' && 'path' in fd ? [fd.path] : [])),
+  ];
+}

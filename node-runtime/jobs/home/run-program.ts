@@ -1,0 +1,232 @@
+// Validates a deputy's run request and turns it into a start request for the home.
+import { is32Bit } from '../../common/model/architecture.ts';
+import { PlumpError } from '../../common/base/errors.ts';
+import type { HomeSettings } from './core/home-deps.ts';
+import { checkMask, maskOfNames } from './core/job-mask.ts';
+import { mountOf, touchedMounts } from '../job/core/home-mounts.ts';
+import type { Home } from './core/home.ts';
+import type { JobOptions } from '../job/core/job.ts';
+import { jobLimits } from '../job/core/job-limits.ts';
+import type { StartAnswer } from './core/hooks.ts';
+import { findNode } from '../../common/model/find-node.ts';
+import type { HomeKernel, UnfollowedMount } from '../../common/model/guest-ops.ts';
+import { connectionsOf, type HomeMount, type JobSpec, MAX_MOUNTS, MAX_TASKS } from '../../common/model/job-spec.ts';
+import type { NodeView } from '../../common/model/member.ts';
+import type { RunRequest } from './wire/decode.ts';
+import type { Caller } from './linux/caller.ts';
+import { homeNames } from '../job/linux/job-names.ts';
+import { readLimits, readNice } from '../job/linux/process-limits.ts';
+import { newToken } from '../../system/linux/new-token.ts';
+import { processState } from '../../system/linux/process-state.ts';
+import { programRemarks } from './linux/program-remarks.ts';
+import { firstUserPort } from './linux/user-ports.ts';
+import type { JobMounts } from '../home-services/job-mounts.ts';
+import { allowedMembers, type DatabaseUsers, placeWithDatabases } from './database-placement.ts';
+import { findHomeNeeds, type NeedsContext } from './home-needs.ts';
+import type { Outer } from './inner-jobs.ts';
+import { inheritedMask } from './core/outer-jobs.ts';
+import type { StartRequest } from './core/new-job.ts';
+import type { Say } from './run-server.ts';
+
+export interface RunDeps {
+  readonly home: Home;
+  readonly kernel: HomeKernel;
+  readonly settings: HomeSettings;
+  readonly members: readonly NodeView[];
+  readonly hostName: string;
+  readonly files: Pick<JobMounts, 'of'>;
+  /** Missing for a capture, because the open files of a running process are inspected instead. */
+  readonly databases?: DatabaseUsers;
+  /** Set if the caller is inside a job. */
+  readonly outer?: Outer;
+  /** Asks the deputy whether the job may start now. */
+  readonly confirm?: () => Promise<unknown>;
+  /** Set if the caller is an ordinary process that is to be captured. */
+  readonly capture?: { readonly parent: number; readonly limits: JobSpec['rlimits'] };
+}
+
+/** The 32-bit image lacks the NAT for a job's own network, so its own jobs stay on it. */
+const NOT_SERVED: UnfollowedMount = { path: '/', reason: 'a 32-bit member does not serve its files' };
+
+/** The caller's identity and working directory come from the kernel. Only the options come from the request. */
+export async function runProgram(
+  deps: RunDeps,
+  caller: Caller,
+  request: RunRequest,
+  withdrawn: AbortSignal,
+  say: Say,
+): Promise<StartAnswer> {
+  const { cwd } = caller;
+  if (cwd === undefined) throw new PlumpError('PLUMP_INPUT', 'the working directory was deleted');
+  if (deps.capture === undefined && connectionsOf(request.program).length > 0)
+    throw new PlumpError('PLUMP_PROTOCOL', 'only a captured process has connections');
+  const { followed, unfollowed, mounts } = await deps.files.of(caller.user, cwd);
+  const isSmallHome = deps.members.some((member) => member.self && is32Bit(member));
+  const where = typeof request.where === 'string' ? request.where : request.where.map((name) => overlayOf(deps, name));
+  const mask = maskFor(deps, where, request);
+  checkRoot(caller, where, deps);
+  checkPorts(caller, request);
+  for (const remark of remarksOn(request, followed, unfollowed)) say('note', remark);
+  const { memoryBytes, nomig, cpuBaseline, sameCpu, hints, publish } = request;
+  const lostTtlMs = request.lostTtlMs ?? deps.settings.lostTtlMs;
+  const cores = request.cores === undefined ? {} : { cores: request.cores };
+  const options = { where, nomig, cpuBaseline, sameCpu, hints, memoryBytes, lostTtlMs, publish, ...request.recovery };
+  return startAsAtHome(deps, request, { followed, unfollowed }, say, {
+    deputy: { pid: caller.pid, start: caller.start, token: newToken() },
+    spec: {
+      ...request.program,
+      ...permittedScheduling(deps, caller, request),
+      user: caller.user,
+      pid: caller.pid,
+      ...(deps.capture !== undefined && deps.capture.parent > 1 && { parent: deps.capture.parent }),
+      hostName: request.hostName ?? deps.hostName,
+      cwd,
+      ...namesFor(request),
+      mounts: mounts.slice(0, MAX_MOUNTS),
+      limits: limitsOf(request),
+      ...cores,
+      orphanMs: Math.max(deps.settings.orphanTtlMs, lostTtlMs),
+    },
+    used: isSmallHome ? [NOT_SERVED] : excessMounts(mounts),
+    hostNetwork: request.hostNetwork || isSmallHome,
+    options: {
+      ...options,
+      ...cores,
+      ...architectureOf(request, say),
+      ...originOf(caller, request),
+      ...inheritedFrom(deps.outer),
+      ...(mask.filter ? { mask } : {}),
+    },
+    now: request.now,
+    retryOf: request.retryOf,
+    askedAt: request.askedAt,
+    isCapture: deps.capture !== undefined,
+    withdrawn,
+    confirm: request.needsConfirmation && deps.confirm,
+    onWait: () => say('waiting', ''),
+    onStart: () => say('starting', ''),
+    onQueued: (ahead) =>
+      say('queued', ahead === 0 ? 'the job is queued (next in line)' : `the job is queued (${ahead} ahead of it)`),
+  });
+}
+
+function limitsOf({ cpus, memoryBytes }: RunRequest): JobSpec['limits'] {
+  return {
+    tasks: MAX_TASKS,
+    ...(memoryBytes > 0 ? { memoryBytes } : {}),
+    ...(cpus === undefined ? {} : { cpuPercent: cpus * 100 }),
+  };
+}
+
+/** Inspects the program only on a local mount, because any other might hang the agent. */
+function remarksOn(
+  { files: [file], program }: RunRequest,
+  followed: readonly HomeMount[],
+  unfollowed: readonly UnfollowedMount[],
+): readonly string[] {
+  if (file === undefined || touchedMounts(unfollowed, [file]).length > 0) return [];
+  const mount = mountOf(followed, file);
+  return mount === undefined || mount.remote === true ? [] : programRemarks(program.argv[0] ?? '', file, mount.path);
+}
+
+/** Adjusts the job's placement to what its command needs of home, and starts it. */
+async function startAsAtHome(
+  deps: RunDeps,
+  request: RunRequest,
+  mounts: Pick<NeedsContext, 'followed' | 'unfollowed'>,
+  say: Say,
+  start: StartRequest,
+): Promise<StartAnswer> {
+  const { spec, options } = start;
+  const isSentAway =
+    typeof options.where === 'object' || !allowedMembers(deps.members, options).some(({ self }) => self);
+  const needs = findHomeNeeds(request, { cwd: spec.cwd, ...mounts, isSentAway });
+  const database = deps.databases && placeWithDatabases(deps.databases, deps.members, needs, options);
+  for (const note of [...needs.notes, ...(database?.note === undefined ? [] : [database.note])]) say('note', note);
+  using _reserved = database && deps.databases?.reserve(database.options.databases, database.options.where);
+  const { mask: _mask, ...unmasked } = options;
+  // No I/O is awaited between this line and the queue, so the parent's next job is queued after this one.
+  if (request.needsConfirmation) say('entered', '');
+  const answer = await deps.home.start({
+    ...start,
+    used: [...start.used, ...needs.used, ...(database?.used ?? [])],
+    options: database ? { ...unmasked, ...database.options } : options,
+  });
+  if ('job' in answer) for (const notice of deps.home.startNotices(answer.job)) say('warning', notice);
+  return answer;
+}
+
+function architectureOf({ architecture, files }: RunRequest, say: Say): RunRequest['architecture'] {
+  // A program that does not exist may go anywhere, so that the error says that and not that it is 64-bit.
+  if (files.length === 0) return { ...architecture, abi: 'i386' };
+  if (architecture.needs !== undefined && architecture.abi === undefined)
+    say('note', '--needs has no effect: the program or its interpreter is not a 32-bit one');
+  return architecture;
+}
+
+/** The start time tells a batch from an earlier one with its PID. With the UID, no user can join another's batch. */
+function originOf({ user }: Caller, { batchPid, isShell }: RunRequest): Pick<JobOptions, 'batch' | 'isShell'> {
+  const start = batchPid === undefined ? undefined : processState(batchPid)?.start;
+  return { ...(isShell && { isShell }), ...(start !== undefined && { batch: `${user.uid}-${batchPid}-${start}` }) };
+}
+
+function inheritedFrom(outer: Outer | undefined): Pick<JobOptions, 'outer' | 'sameCpu'> {
+  if (outer === undefined) return {};
+  return { outer: { id: outer.job.id, pid: outer.pid }, ...(outer.job.options.sameCpu === true && { sameCpu: true }) };
+}
+
+/** Pins a job with too many mounts. With only some of them it would read and write the directories underneath. */
+function excessMounts(mounts: readonly HomeMount[]): UnfollowedMount[] {
+  if (mounts.length <= MAX_MOUNTS) return [];
+  return [{ path: '/', reason: `${mounts.length} file systems are mounted; the maximum for a job is ${MAX_MOUNTS}` }];
+}
+
+/** The limits and nice value that the deputy requests, capped by its real ones. */
+function permittedScheduling(
+  { capture }: RunDeps,
+  { pid }: Caller,
+  { program }: RunRequest,
+): Pick<JobSpec, 'rlimits' | 'nice'> {
+  return {
+    rlimits: jobLimits(program.rlimits, capture?.limits ?? readLimits(pid)),
+    nice: Math.max(program.nice, readNice(pid)),
+  };
+}
+
+/** Makes the job resolve host names as programs at home do, on whichever member it runs. */
+function namesFor({ program: { env } }: RunRequest): Partial<JobSpec> {
+  const { ownResolver, search } = homeNames();
+  if (!ownResolver) return {};
+  const keepsEnv = search === undefined || env.some((entry) => entry.startsWith('LOCALDOMAIN='));
+  return { ownResolver, ...(keepsEnv ? {} : { env: [...env, `LOCALDOMAIN=${search}`] }) };
+}
+
+/** @throws PlumpError PLUMP_USAGE if the mask allows no member */
+function maskFor({ members, outer }: RunDeps, where: RunRequest['where'], request: RunRequest) {
+  const own = maskOfNames(members, request);
+  const named = typeof where === 'object' ? members.filter(({ overlay }) => where.includes(overlay)) : members;
+  checkMask(own, named);
+  if (outer === undefined) return own;
+  const mask = inheritedMask(own, outer.job.options, members);
+  checkMask(mask, named, 'the --on, --only or --not of the job around it');
+  return mask;
+}
+
+function overlayOf({ members }: RunDeps, name: string): string {
+  return findNode(members, name).overlay;
+}
+
+function checkRoot({ user }: Caller, where: RunRequest['where'], { members }: RunDeps): void {
+  const away =
+    typeof where === 'object' && where.some((member) => members.find(({ self }) => self)?.overlay !== member);
+  if (user.uid === 0 && away)
+    throw new PlumpError('PLUMP_DENIED', "root's programs stay at home (runuser -u NAME -- plumpos run …)");
+}
+
+/** Only root's jobs may publish a privileged port. */
+function checkPorts({ user }: Caller, { publish }: RunRequest): void {
+  const minPort = user.uid === 0 || publish.length === 0 ? 1 : firstUserPort();
+  const privileged = publish.find(({ port }) => port < minPort);
+  if (privileged)
+    throw new PlumpError('PLUMP_DENIED', `only root can publish port ${privileged.port}: use ${minPort} or higher`);
+}

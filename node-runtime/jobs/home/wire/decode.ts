@@ -1,0 +1,367 @@
+// Decodes the requests that deputies send over run.sock.
+import { type Abi, CPU_LEVELS, type CpuLevel } from '../../../common/model/architecture.ts';
+import { PlumpError } from '../../../common/base/errors.ts';
+import { requestKeyOf, RUN_OPTIONS } from '../../../common/cli/run-options.ts';
+import type { PublishedPort } from '../../../common/model/guest-ops.ts';
+import type { JobHint } from '../../../common/model/job.ts';
+import {
+  type Cores,
+  type Extra,
+  type JobSpec,
+  MAX_CORES,
+  MAX_EXTRAS,
+  MAX_FORWARDED_PORTS,
+  type Stdio,
+  SOCKET_ADDRESSES,
+} from '../../../common/model/job-spec.ts';
+
+/** A request to run a program. It does not contain the caller's identity, which comes from the kernel. */
+export interface RunRequest {
+  readonly where: 'best' | 'home' | readonly string[];
+  /** The job does not wait for a free CPU. */
+  readonly now: boolean;
+  readonly nomig: boolean;
+  readonly cpuBaseline: boolean;
+  readonly sameCpu: boolean;
+  /** The PID of the `plumpos batch` that has started the deputy. */
+  readonly batchPid: number | undefined;
+  /** The PID of that batch's previous try at the job. */
+  readonly retryOf?: number;
+  /** When the deputy first sent this request, in milliseconds since 1970. */
+  readonly askedAt?: number;
+  /** The deputy runs inside a job. */
+  readonly isInner?: true;
+  /** The job must not start before the deputy has confirmed that. */
+  readonly needsConfirmation?: true;
+  /** The command is `plumpos sh`. */
+  readonly isShell?: true;
+  /** Whether the program and its interpreters are 32-bit, as the deputy reports it, and the value of `--needs`. */
+  readonly architecture: { readonly abi?: Abi; readonly needs?: CpuLevel };
+  /** The members of `--only` and `--not`, as the user named them. */
+  readonly only: readonly string[] | undefined;
+  readonly not: readonly string[] | undefined;
+  readonly hints: readonly JobHint[];
+  readonly hostNetwork: boolean;
+  /** The host name that `plumpos rsh` gives the job in place of home's. */
+  readonly hostName: string | undefined;
+  readonly memoryBytes: number;
+  readonly cpus: number | undefined;
+  readonly cores?: Cores;
+  readonly lostTtlMs: number | undefined;
+  /** The values of `--checkpoint` and `--retries`, if given. */
+  readonly recovery?: { readonly checkpointMs?: number; readonly retries?: number };
+  readonly publish: readonly PublishedPort[];
+  /** The resolved paths of the program and its script interpreters. The agent does not verify them. */
+  readonly files: readonly string[];
+  /** Those of them that the user may only execute, so that her file server cannot read them. */
+  readonly unreadable: readonly string[];
+  /** Lines of the program's script that may tell what it needs (core/clues.ts). */
+  readonly clues: readonly string[];
+  /** The FIFOs and sockets among the arguments. */
+  readonly specials: readonly string[];
+  /** The real paths of the SQLite databases in WAL mode that the command names (system/native/wal-databases.c). */
+  readonly databases: readonly string[];
+  /** The inherited descriptors that the deputy left out, because they cannot follow the job to where it was sent. */
+  readonly dropped: readonly number[];
+  readonly program: Pick<JobSpec, 'umask' | 'nice' | 'rlimits' | 'argv' | 'env' | 'stdio' | 'terminal' | 'ignore'> &
+    HomeLinks;
+}
+
+/** What connects a job to its home besides stdio. */
+type HomeLinks = Pick<JobSpec, 'extras' | 'forward' | 'sshAgent' | 'scratch' | 'cwdInode'>;
+
+/** A deputy's final message, with the wait(2) status of its job. */
+export interface EndedRequest {
+  readonly id: string;
+  readonly token: string;
+  readonly waitStatus: number;
+  /** What the shim has measured of the job's processes. */
+  readonly usage?: { readonly cpuMs: number; readonly residentBytes: number };
+  /** Background processes of the job run on, and the sender is their deputy from now on. */
+  readonly isOutlived?: true;
+}
+
+/** A request to continue from a checkpoint. `where` holds the members of `--on`. */
+export interface ResumeRequest {
+  readonly id: string;
+  readonly where: readonly string[] | undefined;
+  /** `--edited-input` */
+  readonly acceptsEdits?: true;
+}
+
+/** A deputy asks how far its job's checkpoints have come. After `--stop` it also tells how much output it wrote. */
+export interface ProgressRequest extends Pick<EndedRequest, 'id' | 'token'> {
+  readonly delivered: readonly number[];
+}
+
+export type DeputyRequest =
+  | { readonly run: RunRequest }
+  | { readonly ended: EndedRequest }
+  | { readonly resume: ResumeRequest }
+  | { readonly progress: ProgressRequest }
+  /** A process inside a job asks whether that job may start inner jobs. */
+  | { readonly outer: true }
+  /** `plumpos run` wants its defaults from this content of plumpos.config.json. */
+  | { readonly config: Buffer };
+
+type Records = ReadonlyMap<string, readonly string[]>;
+
+/**
+ * A message is a sequence of NUL-terminated `key=value` records, whose values are arbitrary bytes.
+ * @throws PlumpError PLUMP_PROTOCOL
+ */
+export function decodeDeputyRequest(bytes: Buffer): DeputyRequest {
+  const records = recordsOf(bytes);
+  const verb = optional(records, 'verb');
+  if (verb === 'run') return { run: runOf(records) };
+  if (verb === 'resume') return { resume: resumeOf(records) };
+  if (verb === 'progress') return { progress: progressOf(records) };
+  if (verb === 'outer') return { outer: true };
+  if (verb === 'config') return { config: Buffer.from(required(records, 'text'), 'latin1') };
+  if (verb !== 'ended') throw invalid(`unknown verb '${verb}'`);
+  const waitStatus = number(records, 'status', 0, 2 ** 32) ?? 0;
+  return {
+    ended: {
+      id: required(records, 'id'),
+      token: required(records, 'token'),
+      waitStatus,
+      ...usageOf(records),
+      ...(records.has('outlived') && { isOutlived: true }),
+    },
+  };
+}
+
+/** The figures come from the host. Absurd ones are dropped, so that the status still counts. */
+function usageOf(records: Records): Pick<EndedRequest, 'usage'> {
+  const [, cpuMs, residentKB] = /^(\d{1,13}) (\d{1,11})$/.exec(optional(records, 'usage') ?? '') ?? [];
+  return cpuMs === undefined ? {} : { usage: { cpuMs: Number(cpuMs), residentBytes: 1024 * Number(residentKB) } };
+}
+
+function resumeOf(records: Records): ResumeRequest {
+  const where = optional(records, 'on')?.split(',');
+  return { id: required(records, 'id'), where, ...(records.has('editedinput') && { acceptsEdits: true }) };
+}
+
+function progressOf(records: Records): ProgressRequest {
+  const delivered = records.get('delivered') ?? [];
+  if (![0, 3].includes(delivered.length) || !delivered.every((text) => /^\d{1,15}$/.test(text)))
+    throw invalid('malformed delivered records');
+  return { id: required(records, 'id'), token: required(records, 'token'), delivered: delivered.map(Number) };
+}
+
+function coresOf(records: Records): Pick<RunRequest, 'cores'> {
+  const cores = optional(records, 'cores') === 'all' ? 'all' : number(records, 'cores', 1, MAX_CORES);
+  return cores === undefined ? {} : { cores };
+}
+
+function recoveryOf(records: Records): Pick<RunRequest, 'recovery'> {
+  const [seconds, retries] = [number(records, 'checkpoint', 10, 2 ** 31), number(records, 'retries', 1, 4096)];
+  const recovery = { ...(seconds && { checkpointMs: seconds * 1000 }), ...(retries && { retries }) };
+  return (seconds ?? retries) === undefined ? {} : { recovery };
+}
+
+const RUN_KEYS = new Set([
+  ...Object.keys(RUN_OPTIONS).map(requestKeyOf),
+  ...`verb hostname cwdinode umask nice rlimit fd tty ignore i386 file arg env extra dropped clue special database
+  unreadable batch retryof interactive shell asked inner confirm`.split(/\s+/),
+]);
+
+function runOf(records: Records): RunRequest {
+  const retryOf = number(records, 'retryof', 1, 2 ** 22);
+  const askedAt = number(records, 'asked', 0, Number.MAX_SAFE_INTEGER);
+  for (const key of records.keys()) if (!RUN_KEYS.has(key)) throw invalid(`unknown key '${key}'`);
+  const argv = records.get('arg') ?? [];
+  if (argv.length === 0) throw invalid('no program');
+  const on = optional(records, 'on');
+  const tty = optional(records, 'tty');
+  const ignore = optional(records, 'ignore');
+  const seconds = number(records, 'lostttl', 1, 2 ** 31);
+  return {
+    where: on !== undefined ? on.split(',') : records.has('home') ? 'home' : 'best',
+    now: records.has('now') || (records.has('interactive') && !records.has('cores')),
+    nomig: records.has('nomig'),
+    cpuBaseline: records.has('cpubaseline'),
+    sameCpu: records.has('samecpu'),
+    batchPid: number(records, 'batch', 1, 2 ** 22),
+    ...(retryOf !== undefined && { retryOf }),
+    ...(askedAt !== undefined && { askedAt }),
+    ...(records.has('shell') && { isShell: true }),
+    ...(records.has('inner') && { isInner: true }),
+    ...(records.has('confirm') && { needsConfirmation: true }),
+    architecture: architectureOf(records),
+    only: optional(records, 'only')?.split(','),
+    not: optional(records, 'not')?.split(','),
+    hints: hintsOf(records),
+    hostNetwork: optional(records, 'net') === 'host',
+    hostName: hostNameOf(records),
+    memoryBytes: number(records, 'mem', 1, Number.MAX_SAFE_INTEGER) ?? 0,
+    cpus: number(records, 'cpu', 1, 4096),
+    lostTtlMs: seconds === undefined ? undefined : seconds * 1000,
+    ...coresOf(records),
+    ...recoveryOf(records),
+    publish: (records.get('publish') ?? []).map(portOf),
+    files: records.get('file') ?? [],
+    unreadable: (records.get('unreadable') ?? []).slice(0, MAX_CLUES),
+    clues: (records.get('clue') ?? []).slice(0, 2 * MAX_CLUES),
+    specials: (records.get('special') ?? []).slice(0, MAX_CLUES),
+    databases: (records.get('database') ?? []).slice(0, MAX_CLUES),
+    dropped: numbers(records, 'dropped', MAX_FD, MAX_EXTRAS),
+    program: {
+      umask: Number.parseInt(required(records, 'umask'), 8),
+      nice: number(records, 'nice', -20, 19) ?? 0,
+      rlimits: (records.get('rlimit') ?? []).map(rlimitOf),
+      argv,
+      env: records.get('env') ?? [],
+      stdio: stdioOf(records.get('fd') ?? []),
+      ...homeLinksOf(records),
+      ...(tty === undefined ? {} : { terminal: terminalOf(tty) }),
+      ...(ignore === undefined ? {} : { ignore }),
+    },
+  };
+}
+
+const MAX_CLUES = 32;
+const MAX_FD = 2 ** 20;
+
+function homeLinksOf(records: Records): HomeLinks {
+  const extras = (records.get('extra') ?? []).map(extraOf);
+  const forward = numbers(records, 'forward', 65_535, MAX_FORWARDED_PORTS);
+  const cwdInode = optional(records, 'cwdinode')?.match(/^\d{1,20}$/)?.[0];
+  if (extras.length > MAX_EXTRAS) throw invalid(`more than ${MAX_EXTRAS} descriptors`);
+  return {
+    ...(extras.length > 0 && { extras }),
+    ...(forward.length > 0 && { forward }),
+    ...(records.has('sshagent') && { sshAgent: true }),
+    ...(records.has('scratch') && { scratch: true }),
+    ...(cwdInode !== undefined && { cwdInode }),
+  };
+}
+
+function extraOf(text: string): Extra {
+  const [, number, kind = ''] = /^(\d{1,6}):([^]+)$/.exec(text) ?? [];
+  const fd = Number(number);
+  if (!(fd > 2)) throw invalid(`extra '${text.slice(0, 40)}'`);
+  if (kind === 'in' || kind === 'out' || kind === 'null' || kind === 'tty') return { fd, kind };
+  const socket = /^socket:(.*)$/.exec(kind)?.[1];
+  if (socket !== undefined && SOCKET_ADDRESSES.test(socket)) return { fd, kind: { socket } };
+  const [, name, other] = /^(same|real):(\d{1,6})$/.exec(kind) ?? [];
+  if (name === undefined) return { fd, kind: fileOf(kind) };
+  return { fd, kind: name === 'same' ? { same: Number(other) } : { real: Number(other) } };
+}
+
+/** The distinct values of a repeated key, each from 1 to `max`. */
+function numbers(records: Records, key: string, max: number, maxCount: number): number[] {
+  const values = [...new Set(records.get(key))].map((text) => (/^\d{1,7}$/.test(text) ? Number(text) : 0));
+  if (values.some((value) => value < 1 || value > max)) throw invalid(`a value of '${key}' is not from 1 to ${max}`);
+  if (values.length > maxCount) throw invalid(`more than ${maxCount} values of '${key}'`);
+  return values;
+}
+
+function architectureOf(records: Records): RunRequest['architecture'] {
+  const name = optional(records, 'needs');
+  const needs = CPU_LEVELS.find((level) => level === name);
+  if (name !== undefined && needs === undefined) throw invalid(`needs=${name.slice(0, 40)}`);
+  return { ...(records.has('i386') && { abi: 'i386' }), ...(needs && { needs }) };
+}
+
+function hostNameOf(records: Records): string | undefined {
+  const name = optional(records, 'hostname');
+  if (name !== undefined && !/^[\w.:-]{1,64}$/.test(name)) throw invalid(`hostname=${name.slice(0, 70)}`);
+  return name;
+}
+
+const DECAYS: ReadonlyMap<string, JobHint> = new Map([
+  ['no', 'nodecay'],
+  ['slow', 'slowdecay'],
+  ['fast', 'fastdecay'],
+]);
+
+function hintsOf(records: Records): JobHint[] {
+  const name = optional(records, 'decay');
+  const decay = name === undefined ? undefined : DECAYS.get(name);
+  if (name !== undefined && decay === undefined) throw invalid(`decay=${name.slice(0, 40)}`);
+  const kind = (['cpujob', 'iojob'] as const).filter((hint) => records.has(hint));
+  return [...kind, ...(decay === undefined ? [] : [decay])];
+}
+
+function recordsOf(bytes: Buffer): Records {
+  const records = new Map<string, string[]>();
+  if (bytes.length > 0 && bytes.at(-1) !== 0) throw invalid('the last record is not terminated');
+  for (let at = 0; at < bytes.length; ) {
+    const end = bytes.indexOf(0, at);
+    const equals = bytes.indexOf(0x3d, at);
+    if (equals < 0 || equals > end || equals === at) throw invalid('a record without a key');
+    const key = bytes.toString('latin1', at, equals);
+    const values = records.get(key) ?? [];
+    values.push(bytes.toString('latin1', equals + 1, end));
+    records.set(key, values);
+    at = end + 1;
+  }
+  return records;
+}
+
+function stdioOf(texts: readonly string[]): Stdio[] {
+  const stdio: Stdio[] = ['closed', 'closed', 'closed'];
+  for (const text of texts) {
+    const fd = Number(text.slice(0, 1));
+    if (!(fd >= 0 && fd <= 2) || text[1] !== ':') throw invalid(`fd '${text.slice(0, 40)}'`);
+    stdio[fd] = kindOf(text.slice(2));
+  }
+  return stdio;
+}
+
+function kindOf(text: string): Stdio {
+  if (text === 'pipe' || text === 'null' || text === 'tty' || text === 'closed') return text;
+  const same = /^same:([01])$/.exec(text);
+  return same ? { same: Number(same[1]) } : fileOf(text);
+}
+
+function fileOf(text: string): Extract<Stdio, { path: string }> {
+  const file = /^file:(\d{1,10}):(-?\d{1,16}):(?:(\d{1,20}):)?([^]+)$/.exec(text);
+  if (!file) throw invalid(`a descriptor of kind '${text.slice(0, 40)}'`);
+  const [, flags, offset, inode, path = ''] = file;
+  return { flags: Number(flags), offset: Math.max(0, Number(offset)), path, ...(inode !== undefined && { inode }) };
+}
+
+function rlimitOf(text: string): JobSpec['rlimits'][number] {
+  const parts = /^(\d{1,2}):(\d{1,20}):(\d{1,20})$/.exec(text);
+  if (!parts) throw invalid(`rlimit '${text.slice(0, 60)}'`);
+  return { resource: Number(parts[1]), soft: parts[2] as string, hard: parts[3] as string };
+}
+
+function terminalOf(text: string): NonNullable<JobSpec['terminal']> {
+  const parts = /^(\d{1,5}):(\d{1,5}):([0-9a-f]*)$/.exec(text);
+  if (!parts) throw invalid('malformed tty record');
+  return { rows: Number(parts[1]), columns: Number(parts[2]), termios: parts[3] as string };
+}
+
+function portOf(text: string): PublishedPort {
+  const parts = /^(?:([0-9.]{7,15}):)?(\d{1,5})$/.exec(text);
+  const port = Number(parts?.[2]);
+  if (!parts || port < 1 || port > 65_535) throw invalid(`port '${text.slice(0, 40)}'`);
+  return parts[1] === undefined ? { port } : { address: parts[1], port };
+}
+
+function optional(records: Records, key: string): string | undefined {
+  const values = records.get(key);
+  if (values !== undefined && values.length > 1) throw invalid(`duplicate key '${key}'`);
+  return values?.[0];
+}
+
+function required(records: Records, key: string): string {
+  const value = optional(records, key);
+  if (value === undefined) throw invalid(`missing key '${key}'`);
+  return value;
+}
+
+function number(records: Records, key: string, min: number, max: number): number | undefined {
+  const text = optional(records, key);
+  if (text === undefined) return undefined;
+  const value = Number(text);
+  if (!/^-?\d+$/.test(text) || value < min || value > max) throw invalid(`${key}=${text.slice(0, 40)}`);
+  return value;
+}
+
+function invalid(what: string): PlumpError {
+  return new PlumpError('PLUMP_PROTOCOL', `invalid request from the deputy: ${what}`);
+}

@@ -1,0 +1,103 @@
+// Lists the files of home that a job's stopped tasks have open or mapped.
+import { stat } from 'node:fs/promises';
+import path from 'node:path';
+import { isHomeFile } from '../../job/core/home-mounts.ts';
+import { parseMappings } from '../../../system/linux/mappings.ts';
+import { readBytes, readText } from '../../../system/linux/read-text.ts';
+import { readDescriptors, readHeldPaths } from '../../../system/linux/task-facts.ts';
+import type { HeldFile } from '../../../common/model/guest.ts';
+import type { JobSpec } from '../../../common/model/job-spec.ts';
+import { inodeOf, isSharedWritable, linkOf } from '../../../common/model/mapping.ts';
+import type { TaskStatus } from '../../../common/model/task.ts';
+
+type Task = Pick<TaskStatus, 'hostPid' | 'name'>;
+type Spec = Pick<JobSpec, 'mounts' | 'files'>;
+/** `link` leads to the file itself, whatever has its name now. */
+type LinkedFile = HeldFile & { readonly link: string; readonly isReadOnly: boolean };
+
+/** CRIU saves the contents of deleted files. */
+const UNNAMED = / \(deleted\)$/;
+/** These are read piece by piece while they run. */
+const SCRIPT_NAME = /\.(?:sh|bash|zsh|ksh|csh|[Rr]|pl|py|rb|lua|tcl|m|gp|awk|sql|jar)$/;
+const SHELL = /^(?:ba|da|z|k|mk|a|c|tc)?sh$/;
+/** Shells keep their script on a descriptor above those of the user's redirections. */
+const FIRST_SHELL_FD = 10;
+/** The kernel names a task after its script, up to this length. */
+const MAX_TASK_NAME = 15;
+const ACCESS_MODE = 3;
+
+/** For a job that uses homefs. It sends no request to the file server. */
+export function readHeldFiles(tasks: readonly Task[], spec: Spec): HeldFile[] {
+  return linkedFiles(tasks, spec).map((file) => heldFile(file, file.inode));
+}
+
+/**
+ * Lists home's files that any job holds, and all paths of each task. The paths are read last: a file that is missing
+ * from `files` because it has just been replaced must appear in them as deleted, or the target accepts its replacement.
+ */
+export async function listHeld(tasks: readonly Task[], spec: Spec): Promise<{ files: HeldFile[]; paths: string[][] }> {
+  const files = await identifyHeldFiles(tasks, spec);
+  return { files, paths: tasks.map(({ hostPid }) => readHeldPaths(hostPid)) };
+}
+
+/** On some file systems of a home, /proc shows other inode numbers than stat(2) and homefs do. */
+async function identifyHeldFiles(tasks: readonly Task[], spec: Spec): Promise<HeldFile[]> {
+  if (spec.files !== undefined) return readHeldFiles(tasks, spec);
+  const files = linkedFiles(tasks, spec).map(async (file) => {
+    const state = await stat(file.link, { bigint: true }).catch(() => undefined);
+    return heldFile(file, state?.ino.toString());
+  });
+  return await Promise.all(files);
+}
+
+function heldFile({ path: name, isCode, isReadOnly }: LinkedFile, inode: string | undefined): HeldFile {
+  return { path: name, isCode, isReadOnly, ...(inode !== undefined && { inode }) };
+}
+
+function linkedFiles(tasks: readonly Task[], spec: Spec): LinkedFile[] {
+  const isNamed = (name: string) => name.startsWith('/') && !UNNAMED.test(name) && isHomeFile(spec.mounts, name);
+  const files = new Map<string, LinkedFile>();
+  for (const task of tasks)
+    for (const file of [...mappedFiles(task), ...openFiles(task, isNamed)]) {
+      const isCode = file.isCode || files.get(file.path)?.isCode === true;
+      const isReadOnly = file.isReadOnly && files.get(file.path)?.isReadOnly !== false;
+      if (isNamed(file.path)) files.set(file.path, { ...file, isCode, isReadOnly });
+    }
+  return [...files.values()];
+}
+
+function mappedFiles({ hostPid }: Task): LinkedFile[] {
+  const mappings = parseMappings(readBytes(`/proc/${hostPid}/maps`));
+  // /proc shows a newline in a mapping's name ambiguously.
+  return mappings
+    .filter(({ name }) => name.startsWith('/') && !name.includes('\n'))
+    .map((mapping) => ({
+      path: mapping.name,
+      inode: inodeOf(mapping),
+      isCode: mapping.permissions.endsWith('p'),
+      isReadOnly: !isSharedWritable(mapping),
+      link: `/proc/${hostPid}/${linkOf(mapping)}`,
+    }));
+}
+
+function openFiles(task: Task, isNamed: (name: string) => boolean): LinkedFile[] {
+  const descriptors = readDescriptors(task.hostPid).filter(({ target }) => isNamed(target));
+  return descriptors.map(({ fd, target }) => {
+    const info = readText(`/proc/${task.hostPid}/fdinfo/${fd}`);
+    const [flags = '0', inode] = [/^flags:\s+(\d+)/m.exec(info)?.[1], /^ino:\s+(\d+)/m.exec(info)?.[1]];
+    const isReadOnly = (Number.parseInt(flags, 8) & ACCESS_MODE) === 0;
+    const link = `/proc/${task.hostPid}/fd/${fd}`;
+    return {
+      path: target,
+      link,
+      isReadOnly,
+      isCode: isReadOnly && isScript(task, fd, target),
+      ...(inode !== undefined && { inode }),
+    };
+  });
+}
+
+function isScript({ name }: Task, fd: number, file: string): boolean {
+  const isNamedAfterIt = path.basename(file).slice(0, MAX_TASK_NAME) === name;
+  return isNamedAfterIt || SCRIPT_NAME.test(file) || (SHELL.test(name) && fd >= FIRST_SHELL_FD);
+}

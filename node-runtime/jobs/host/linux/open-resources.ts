@@ -1,0 +1,146 @@
+// Reads from /proc which files, sockets and mappings a task holds.
+import { statfsSync } from 'node:fs';
+import { readFile, stat, statfs } from 'node:fs/promises';
+import { dlopen } from 'node:ffi';
+import { setTimeout as wait } from 'node:timers/promises';
+import { parseMappings } from '../../../system/linux/mappings.ts';
+import { readText } from '../../../system/linux/read-text.ts';
+import { readDescriptor, readDescriptors, readOwnPaths } from '../../../system/linux/task-facts.ts';
+import { isSharedWritable } from '../../../common/model/mapping.ts';
+
+/** A resource that a task has open or mapped. */
+export interface OpenResource {
+  /** A path inside the job, `socket:[12]`, `anon_inode:[eventfd]`, `/tmp/x (deleted)` … */
+  readonly target: string;
+  /** The access it was opened with: `r`, `w` or `rw`, or empty if it needed none (O_PATH). */
+  readonly modes: string;
+  /** Its file descriptor. Mappings, the executable and the task's directories have none. */
+  readonly fd?: number;
+  /** A socket's protocol: `TCP`, `UNIX`, `AF_VSOCK` … */
+  readonly protocol?: string;
+  /** Set if it is on none of the mounts that the task sees. */
+  readonly elsewhere?: 'mqueue' | 'outside';
+  /** Set if it has a flock that holds only on this machine. */
+  readonly hasLocalLock?: boolean;
+}
+
+export const O_PATH = 0o10000000;
+const MODES = ['r', 'w', 'rw', 'rw'];
+/** How often a descriptor is read again before it is reported as opened outside the job. */
+const CONFIRMATION_READS = 20;
+const MAX_PAUSE_MS = 3;
+const FUSE_MAGIC = 0x6573_5546;
+const MQUEUE_MAGIC = 0x1980_0202;
+/** Unnamed files on the kernel's internal mounts. CRIU does not treat them as files. */
+const KERNEL_INTERNAL = /^\/(memfd:|dev\/zero|SYSV|secretmem|anon_hugepage|\[aio\])/;
+
+const { functions: libc } = dlopen(null, {
+  getxattr: { arguments: ['string', 'string', 'pointer', 'u64'], return: 'i64' },
+});
+
+/** Returns everything that a task holds, or an empty list if it has exited. */
+export async function readOpenResources(pid: number): Promise<OpenResource[]> {
+  const mounts = mountIds(pid);
+  const open = await Promise.all(
+    readDescriptors(pid).map(({ fd, target }) => describeDescriptor(pid, fd, target, mounts)),
+  );
+  // This read blocks while the task changes its mappings, which can take long, so it must not be synchronous.
+  const maps = await readFile(`/proc/${pid}/maps`, 'latin1').catch(() => '');
+  const own = readOwnPaths(pid).map((target) => ({ target, modes: 'r' }));
+  return [...open, ...parseMaps(maps), ...own].filter(({ target }) => target !== '');
+}
+
+/** Parses /proc/PID/maps. It returns each file once, with the access that is needed to map it again. */
+export function parseMaps(text: string): OpenResource[] {
+  const modes = new Map<string, string>();
+  for (const mapping of parseMappings(text)) {
+    const target = mapping.name;
+    if (target === '' || target.startsWith('[')) continue;
+    modes.set(target, isSharedWritable(mapping) ? 'rw' : (modes.get(target) ?? 'r'));
+  }
+  return [...modes].map(([target, mode]) => ({ target, modes: mode }));
+}
+
+async function describeDescriptor(
+  pid: number,
+  fd: number,
+  target: string,
+  mounts: ReadonlySet<number>,
+): Promise<OpenResource> {
+  const link = `/proc/${pid}/fd/${fd}`;
+  if (target.startsWith('socket:')) return { target, fd, modes: '', ...socketKind(link) };
+  const { flags, mount, hasFlock } = descriptorInfo(pid, fd);
+  const modes = (flags & O_PATH) === 0 ? (MODES[flags & 3] ?? '') : '';
+  const isFile = target.startsWith('/') && !KERNEL_INTERNAL.test(target);
+  const known = !isFile || !(await isOutside(pid, fd, target, mount, mounts));
+  const hasLocalLock = isFile && hasFlock && (await isLocalLock(link, target));
+  return {
+    target,
+    fd,
+    modes,
+    ...(known ? {} : { elsewhere: elsewhere(link, target) }),
+    ...(hasLocalLock && { hasLocalLock }),
+  };
+}
+
+/** FUSE does not forward the lock of a directory. A job that already uses homefs loses nothing more by moving. */
+async function isLocalLock(link: string, target: string): Promise<boolean> {
+  if (target.startsWith('/dev/') || (await statfs(link).catch(() => undefined))?.type === FUSE_MAGIC) return false;
+  return (await stat(link).catch(() => undefined))?.isDirectory() === true;
+}
+
+/**
+ * Returns true if the file is on none of the job's mounts. The name and the mount id are read separately, and a shell's
+ * `echo >>file` can switch the descriptor between a file and a pipe in between. The result therefore counts only if it
+ * stays the same over several reads. The pauses are random so that the reads do not synchronise with the shell's loop.
+ */
+async function isOutside(
+  pid: number,
+  fd: number,
+  target: string,
+  mount: number | undefined,
+  mounts: ReadonlySet<number>,
+): Promise<boolean> {
+  // A descriptor without a mount id was closed after it was listed.
+  if (mount === undefined || mounts.has(mount)) return false;
+  for (let attempt = 0; attempt < CONFIRMATION_READS; attempt++) {
+    if (descriptorInfo(pid, fd).mount !== mount || readDescriptor(pid, fd) !== target) return false;
+    await wait(Math.random() * MAX_PAUSE_MS);
+  }
+  return true;
+}
+
+function socketKind(link: string): { protocol?: string } {
+  const name = Buffer.alloc(64);
+  const length = Number(libc.getxattr(link, 'system.sockprotoname', name, BigInt(name.length)));
+  const protocol = name.toString('latin1', 0, Math.max(0, length)).replace(/\0.*$/s, '');
+  return protocol === '' ? {} : { protocol };
+}
+
+function descriptorInfo(pid: number, fd: number): { flags: number; mount: number | undefined; hasFlock: boolean } {
+  const text = readText(`/proc/${pid}/fdinfo/${fd}`);
+  const mount = /^mnt_id:\s+(\d+)/m.exec(text)?.[1];
+  return {
+    flags: Number.parseInt(/^flags:\s+(\d+)/m.exec(text)?.[1] ?? '0', 8),
+    mount: mount === undefined ? undefined : Number(mount),
+    hasFlock: /^lock:.* FLOCK /m.test(text),
+  };
+}
+
+/** Calls statfs only for names that a message queue can have. Another file may be on a server that does not answer. */
+function elsewhere(link: string, target: string): 'mqueue' | 'outside' {
+  if (target.lastIndexOf('/') !== 0) return 'outside';
+  try {
+    return statfsSync(link).type === MQUEUE_MAGIC ? 'mqueue' : 'outside';
+  } catch {
+    return 'outside';
+  }
+}
+
+function mountIds(pid: number): ReadonlySet<number> {
+  return new Set(
+    readText(`/proc/${pid}/mountinfo`)
+      .split('\n')
+      .map((line) => Number(line.split(' ', 1)[0])),
+  );
+}

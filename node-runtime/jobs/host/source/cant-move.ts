@@ -1,0 +1,106 @@
+// Inspects the running tasks of a guest for resources that CRIU cannot dump or restore (`plumpos cantmove`).
+import { type ResourceTraits, reasonsToStay, type TaskTraits } from '../core/eligibility.ts';
+import type { JobUser } from '../../../common/model/job-spec.ts';
+import { type OpenResource, readOpenResources } from '../linux/open-resources.ts';
+import { readDescriptors, readNamespaces, readTask, readWorkingDirectory } from '../../../system/linux/task-facts.ts';
+import type { TaskStatus } from '../../../common/model/task.ts';
+import { outsidePeers } from '../linux/unix-peers.ts';
+import { findBatchCalls, findWalks } from '../linux/unfinished-work.ts';
+import type { Guest } from '../guest.ts';
+import { mapTasks } from '../tasks/map-tasks.ts';
+import { mfsBlockers, mfsLockBlockers } from '../files/mfs-blockers.ts';
+import { type Holder, refusals } from './refused-files.ts';
+import { resetBlockers } from './reset-hook.ts';
+import { displayable } from '../tasks/displayable.ts';
+import { guardOf } from '../guard/guard-state.ts';
+
+/** The tasks of a job and the environment in which they run. */
+export interface JobTasks {
+  /** Host PIDs. */
+  readonly pids: readonly number[];
+  readonly user: JobUser;
+  /** The file of the job's network namespace. It is absent if the job uses its home's network. */
+  readonly namespaceFile?: string;
+  /** The shim executable to use instead of the installed one. */
+  readonly shim?: string;
+  /** The PID of the job's guard, which steps aside for CRIU. */
+  readonly guard?: number | undefined;
+}
+
+const MAX_REASONS = 256;
+
+/** Returns the reasons why this guest cannot migrate now, or an empty list if it can. */
+export async function cantMove(guest: Guest): Promise<string[]> {
+  const { names, address, spec } = guest;
+  const reasons = await findMigrationBlockers({
+    pids: guest.cgroup.pids(),
+    user: spec.user,
+    guard: guardOf(guest)?.pid,
+    ...(address === undefined ? {} : { namespaceFile: names.namespace }),
+  });
+  return [...mfsLockBlockers(guest), ...resetBlockers(guest), ...reasons].slice(0, MAX_REASONS).map(displayable);
+}
+
+/** Lists what CRIU could not dump or restore. The tasks keep running while they are inspected. */
+export async function findMigrationBlockers(tasks: JobTasks): Promise<string[]> {
+  const found = await mapTasks(tasks.pids, async (pid) => {
+    const read = readTask(pid);
+    if (read === undefined) return [];
+    const task = read.tracer === tasks.guard ? { ...read, tracer: 0 } : read;
+    return [{ task, pid, resources: await readOpenResources(pid) }];
+  });
+  const holders = found.flat();
+  const peers = await peersOutside(holders, tasks.namespaceFile);
+  const refused = await refusals(holders, tasks);
+  const traits = await mapTasks(holders, async ({ task, pid, resources }) => {
+    const others = [...mfsBlockers({ pid, resources }), ...(await findWalks(pid)), ...(await findBatchCalls(pid))];
+    return traitsOf(task, withPeers(resources, peers), [...(refused.get(pid) ?? []), ...others]);
+  });
+  return reasonsToStay(traits, readNamespaces('self').user);
+}
+
+/**
+ * Maps each unix socket (`socket:[INODE]`) that is connected to something outside the job to its peer's path. The
+ * shim's sockets are ignored: they lead to the relay, and the `quiet` step closes them.
+ */
+async function peersOutside(
+  holders: readonly (Holder & { readonly task: TaskStatus })[],
+  namespaceFile: string | undefined,
+): Promise<ReadonlyMap<string, string>> {
+  const programs = holders.filter(({ task }) => task.pid !== 1);
+  const inodes = programs.flatMap(unixSockets);
+  if (namespaceFile === undefined || inodes.length === 0) return new Map();
+  const found = [...(await outsidePeers(namespaceFile, inodes, new Set(holders.flatMap(unixSockets))))];
+  if (found.length === 0) return new Map();
+  // A socket that was closed during the listing also looks foreign, so report only those that are still open.
+  const stillOpen = new Set(programs.flatMap(({ pid }) => readDescriptors(pid).map(({ target }) => target)));
+  return new Map(
+    found.map(([inode, name]) => [`socket:[${inode}]`, name] as const).filter(([key]) => stillOpen.has(key)),
+  );
+}
+
+function unixSockets({ resources }: Holder): number[] {
+  const unix = resources.filter(({ protocol }) => protocol?.startsWith('UNIX'));
+  return unix.map(({ target }) => Number(/^socket:\[(\d+)\]$/.exec(target)?.[1]));
+}
+
+function withPeers(resources: readonly OpenResource[], peers: ReadonlyMap<string, string>): ResourceTraits[] {
+  return resources.map((resource) => {
+    const peer = peers.get(resource.target);
+    return peer === undefined ? resource : { ...resource, peer };
+  });
+}
+
+function traitsOf(task: TaskStatus, held: readonly ResourceTraits[], refused: readonly string[]): TaskTraits {
+  const { hostPid, pid, name } = task;
+  const tracer = task.tracer === 0 ? undefined : (readTask(task.tracer)?.name ?? 'a program');
+  return {
+    pid,
+    name,
+    ...(tracer === undefined ? {} : { tracer }),
+    userNamespace: readNamespaces(hostPid).user,
+    cwd: readWorkingDirectory(hostPid),
+    held,
+    refused,
+  };
+}

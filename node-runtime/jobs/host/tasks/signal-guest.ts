@@ -1,0 +1,34 @@
+// Delivers the signals of `plumpos kill`, `stop` and `cont` to a guest's tasks.
+import { constants } from 'node:os';
+import { sendSignal } from '../../../system/linux/send-signal.ts';
+import type { Guest } from '../guest.ts';
+import { tasksOf } from './guest-tasks.ts';
+
+/** A short history is enough, because a retry follows soon after the original request. */
+const MAX_SIGNAL_TOKENS = 16;
+
+const { SIGINT, SIGKILL, SIGTERM, SIGSTOP, SIGCONT, SIGUSR1 } = constants.signals;
+/** After one of these, the job ends with its program instead of leaving background processes behind. */
+const ENDING: ReadonlySet<number> = new Set([SIGINT, SIGKILL, SIGTERM]);
+/** These act on the job as a whole. */
+const PAUSING: ReadonlySet<number> = new Set([SIGSTOP, SIGCONT]);
+
+/**
+ * Signals the job's program, as kill(1) would at home, or its background processes once the program has exited. A retry
+ * with the same token is ignored.
+ */
+export function signalGuest(guest: Guest, signal: number, token: string): void {
+  const { signalled = [] } = guest.record;
+  if (signalled.includes(token)) return;
+  // A frozen guest takes the signal now, and is then frozen again.
+  guest.restraint.thaw();
+  const tasks = tasksOf(guest);
+  const program = tasks.find(({ pid }) => pid === guest.spec.pid);
+  const init = tasks.find(({ pid }) => pid === 1);
+  if (program === undefined) for (const task of tasks) if (task !== init) sendSignal(task.hostPid, signal);
+  // SIGUSR1 is the request to the shim (jobs/host/native/shim/lifetime.h).
+  if (program !== undefined && init !== undefined && ENDING.has(signal)) sendSignal(init.hostPid, SIGUSR1);
+  if (program !== undefined && !(PAUSING.has(signal) && sendSignal(-program.hostPid, signal)))
+    sendSignal(program.hostPid, signal);
+  guest.update({ signalled: [...signalled, token].slice(-MAX_SIGNAL_TOKENS) });
+}

@@ -1,0 +1,21 @@
+// Tells whether an ended job has left anything in its network namespace that the next job could find.
+import { openNamespace } from '../../../system/linux/netns.ts';
+import { readBytes } from '../../../system/linux/read-text.ts';
+
+/** The lines of /proc/net/protocols that count a socket. Netlink sockets of the kernel are always there. */
+const PROTOCOL_IN_USE = /^(?!NETLINK )\S+ +\d+ +[1-9]/m;
+/** The first and the ninth number are the bytes that were received and sent. */
+const NO_TRAFFIC = /^ *eth0: *0(?: +\d+){7} +0 /m;
+
+/**
+ * A job has no capabilities, so it can leave only sockets and connections. One in TIME-WAIT would keep the next job
+ * from binding its port. After any packet to the outside, home's NAT may deliver answers to the job's address.
+ * @param namespace the path of a namespace in which no process is left
+ */
+export function isNetworkUnused(namespace: string): boolean {
+  using inside = openNamespace(namespace);
+  const read = (name: string) => readBytes(`/proc/thread-self/net/${name}`);
+  return inside.run(
+    () => NO_TRAFFIC.test(read('dev')) && !PROTOCOL_IN_USE.test(read('protocols')) && / tw 0 /.test(read('sockstat')),
+  );
+}

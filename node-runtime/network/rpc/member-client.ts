@@ -1,0 +1,154 @@
+// The client side of RPC between members: one held connection to each, with timeouts and heartbeats.
+import type { Socket } from 'node:net';
+import { messageOf, PlumpError } from '../../common/base/errors.ts';
+import type { HomeOps, HostOps } from '../../common/model/guest-ops.ts';
+import type { MemberLoad } from '../../common/model/guest.ts';
+import { REPLICATE_CALL, type SettingsReplica } from '../../common/model/settings-replica.ts';
+import { HOME_CALLS, HOST_CALLS, LOAD_CALL, type MemberCall, TIME_CALL } from '../../common/model/member-api.ts';
+import { CONTROL_CALLS, type ControlOps } from '../../common/model/member-control.ts';
+import { type Claim, CONFIRM_CALL, type Confirmation } from '../../common/model/mfs.ts';
+import { PORTS } from '../../common/model/ports.ts';
+import { POWER_CALLS, type PowerOps } from '../../common/model/power.ts';
+import { MemberConnection, type SentCall } from './member-connection.ts';
+
+export interface MemberClientDeps {
+  connectTcp(address: string, port: number): Socket;
+  /** Returns the display name of the member at an overlay address. */
+  nameOf(member: string): string;
+  /** The heartbeat interval during long calls, in ms. */
+  readonly pingMs?: number;
+}
+
+/** The default heartbeat interval. A long call fails after MAX_MISSED consecutive missed heartbeats. */
+const HEARTBEAT_INTERVAL_MS = 7000;
+const MAX_MISSED = 2;
+/** A member that answers a ping within this time is alive, even if it is too slow to be of use. */
+const LIVENESS_TIMEOUT_MS = 90_000;
+
+/** Each boot of a member brings a new address. */
+const MAX_STUBS = 4096;
+
+/** Calls the API of other members. */
+export class MemberClient implements Disposable {
+  readonly #deps: MemberClientDeps;
+  readonly #pingMs: number;
+  readonly #connections = new Map<string, MemberConnection>();
+  readonly #hosts = new Map<string, HostOps>();
+  #disposed = false;
+
+  constructor(deps: MemberClientDeps) {
+    this.#deps = deps;
+    this.#pingMs = deps.pingMs ?? HEARTBEAT_INTERVAL_MS;
+  }
+
+  host(member: string): HostOps {
+    const host = this.#hosts.get(member) ?? this.#stub<HostOps>(member, HOST_CALLS);
+    if (this.#hosts.size >= MAX_STUBS) this.#hosts.clear();
+    this.#hosts.set(member, host);
+    return host;
+  }
+
+  home(member: string): HomeOps {
+    return this.#stub<HomeOps>(member, HOME_CALLS);
+  }
+
+  control(member: string): ControlOps {
+    return this.#stub<ControlOps>(member, CONTROL_CALLS);
+  }
+
+  power(member: string): PowerOps {
+    return this.#stub<PowerOps>(member, POWER_CALLS);
+  }
+
+  async load(member: string): Promise<MemberLoad> {
+    return (await this.#call(member, 'load', LOAD_CALL, [])) as MemberLoad;
+  }
+
+  async time(member: string): Promise<number> {
+    return (await this.#call(member, 'time', TIME_CALL, [])) as number;
+  }
+
+  /**
+   * Resolves on any answer, even a very late one.
+   * @throws PlumpError PLUMP_UNREACHABLE if none arrives
+   */
+  async ping(member: string): Promise<void> {
+    await this.#request(member, 'time', [], LIVENESS_TIMEOUT_MS);
+  }
+
+  async keep(member: string, own: SettingsReplica): Promise<SettingsReplica | undefined> {
+    return (await this.#call(member, 'keep', REPLICATE_CALL, [own])) as SettingsReplica | undefined;
+  }
+
+  /** Asks a home whether a caller of /mfs is who she claims to be. */
+  readonly confirm = async (home: string, claim: Claim): Promise<Confirmation> =>
+    (await this.#call(home, 'confirm', CONFIRM_CALL, [claim])) as Confirmation;
+
+  [Symbol.dispose](): void {
+    this.#disposed = true;
+    for (const connection of this.#connections.values()) connection.close(new Error('this agent is stopping'));
+  }
+
+  #stub<T>(member: string, calls: Readonly<Record<string, MemberCall>>): T {
+    return Object.fromEntries(
+      Object.entries(calls).map(([name, call]) => [name, (...args: unknown[]) => this.#call(member, name, call, args)]),
+    ) as T;
+  }
+
+  async #call(member: string, name: string, call: MemberCall, args: readonly unknown[]): Promise<unknown> {
+    // JSON would turn an optional argument that is left out into null.
+    const given = args.slice(0, args.findLastIndex((arg) => arg !== undefined) + 1);
+    return call.value(await this.#request(member, name, given, call.ms, call.ms > 2 * this.#pingMs), name);
+  }
+
+  /** Pings the member during a long call. Otherwise a silent network failure would show only at the call's timeout. */
+  #heartbeat(member: string, abort: (reason: Error) => void): NodeJS.Timeout {
+    let missed = 0;
+    return setInterval(() => {
+      this.#request(member, 'time', [], 0.98 * this.#pingMs).then(
+        () => (missed = 0),
+        () => {
+          if (++missed >= MAX_MISSED) abort(new Error(`${MAX_MISSED} heartbeats were missed`));
+        },
+      );
+    }, this.#pingMs);
+  }
+
+  async #request(member: string, name: string, args: readonly unknown[], ms: number, long = false): Promise<unknown> {
+    let sent: SentCall | undefined;
+    const abort = (reason: Error) => sent?.abandon(this.#unreachable(member, reason));
+    const timer = setTimeout(() => abort(new Error(`${name} timed out after ${ms / 1000} s`)), ms);
+    const heartbeat = long ? this.#heartbeat(member, abort) : undefined;
+    try {
+      for (let mayRetry = true; ; mayRetry = false) {
+        const connection = this.#connection(member);
+        const { proven } = connection;
+        sent = connection.send(name, args);
+        try {
+          return await sent.response;
+        } catch (error) {
+          // The member may have restarted since its last answer. All operations are idempotent, so retry once.
+          if (error instanceof PlumpError || !proven || !mayRetry || this.#disposed)
+            throw this.#unreachable(member, error);
+        }
+      }
+    } finally {
+      clearTimeout(timer);
+      clearInterval(heartbeat);
+    }
+  }
+
+  #unreachable(member: string, cause: unknown): PlumpError {
+    if (cause instanceof PlumpError) return cause;
+    const message = `${this.#deps.nameOf(member)} does not answer (${messageOf(cause)})`;
+    return new PlumpError('PLUMP_UNREACHABLE', message, { cause });
+  }
+
+  #connection(member: string): MemberConnection {
+    const held = this.#connections.get(member);
+    if (held?.usable) return held;
+    const connection = new MemberConnection(this.#deps.connectTcp(member, PORTS.api));
+    this.#connections.set(member, connection);
+    return connection;
+  }
+}

@@ -1,0 +1,247 @@
+// Turns ordinary processes into jobs: checks that a process can be captured, starts its job, and migrates that.
+import { type Clock, sleep } from '../../common/base/clock.ts';
+import { messageOf, PlumpError } from '../../common/base/errors.ts';
+import type { Destination } from '../../jobs/home/core/migration/mover.ts';
+import {
+  bestCandidates,
+  type Candidate,
+  LOCKED,
+  type Need,
+  placementBlockers,
+} from '../../jobs/home/core/placement.ts';
+import { type RunDeps, runProgram } from '../../jobs/home/run-program.ts';
+import { decodeDeputyRequest } from '../../jobs/home/wire/decode.ts';
+import type { Job } from '../../jobs/job/core/job.ts';
+import { availableBytes } from '../../system/linux/memory-state.ts';
+import { is32Bit } from '../../common/model/architecture.ts';
+import type { MoveReport, WhyView } from '../../common/model/job.ts';
+import type { Copies } from './copies.ts';
+import { requestRecords } from './core/job-request.ts';
+import { highestLimits, privateBytesOf } from './core/process.ts';
+import { runAdvice } from './core/run-advice.ts';
+import { type Capturable, type Inspection, inspect, type OwnedProcess, stillThere } from './inspect.ts';
+import { FrozenRefusal } from './linux/copier.ts';
+import type { ProcessLocks } from './process-locks.ts';
+import { hasEnded } from '../../jobs/job/core/job-state.ts';
+
+export interface CapturerDeps {
+  /** What a start needs, as it is now. */
+  run(): RunDeps;
+  readonly copies: Pick<Copies, 'expected'>;
+  readonly locks: ProcessLocks;
+  /** Every member that answers, with its current load. */
+  places(): Promise<readonly Candidate[]>;
+  /** Receives the result of each full inspection. */
+  inspected(process: OwnedProcess, reasons: readonly string[]): void;
+  readonly clock: Clock;
+}
+
+/** A process that changes between its inspection and its freeze is inspected again this often. */
+const MAX_ATTEMPTS = 3;
+const RETRY_DELAY_MS = 100;
+const MAX_REMEMBERED = 64;
+const NOT_ON_32_BIT = 'processes cannot be captured on a 32-bit member';
+
+export class Capturer {
+  readonly #deps: CapturerDeps;
+  readonly #inProgress = new Set<number>();
+  /** The latest refusals for state that only a frozen process shows. */
+  readonly #frozenRefusals = new Map<string, string>();
+
+  constructor(deps: CapturerDeps) {
+    this.#deps = deps;
+  }
+
+  /** The reasons that can be seen in the process itself, which is cheap. */
+  async quickReasons(process: OwnedProcess): Promise<readonly string[]> {
+    const found = await this.#inspect(process, true);
+    return 'reasons' in found ? found.reasons : [];
+  }
+
+  async why(process: OwnedProcess): Promise<WhyView> {
+    const [found, places] = await Promise.all([this.#inspect(process), this.#deps.places()]);
+    const blockers = blockersFor(found, places);
+    const members = places
+      .filter(({ self }) => !self)
+      .map((place) => ({ name: place.name, reasons: blockers(place).map(asCantmove) }));
+    const reasons = [...('reasons' in found ? found.reasons : []), ...immobility(places)].map(asCantmove);
+    const earlier = this.#frozenRefusals.get(keyOf(process));
+    const doubt = 'doubt' in found && { notAutomatic: found.doubt };
+    const advice = runAdvice(reasons);
+    const shown = reasons.length === 0 && earlier !== undefined ? [earlier] : reasons;
+    return { reasons: shown, ...doubt, ...(advice !== undefined && { advice }), members };
+  }
+
+  /**
+   * Turns the process into a job that runs at home.
+   * @param check may still refuse a process that could be captured
+   * @throws PlumpError PLUMP_REFUSED with the reasons if it cannot be captured. It then runs on as before.
+   */
+  async capture(process: OwnedProcess, check?: (found: Capturable) => Promise<void>): Promise<Job> {
+    const { pid } = process;
+    if (this.#inProgress.has(pid)) throw new PlumpError('PLUMP_BUSY', `process ${pid} is already being captured`);
+    this.#inProgress.add(pid);
+    try {
+      for (let attempt = 1; ; attempt++) {
+        const found = await this.#inspect(process);
+        if ('reasons' in found) throw refusal(found.reasons);
+        await check?.(found);
+        try {
+          return await this.#start(found);
+        } catch (error) {
+          this.#remember(process, error);
+          if (!(error instanceof PlumpError && error.code === 'PLUMP_BUSY') || attempt === MAX_ATTEMPTS) throw error;
+          await sleep(this.#deps.clock, RETRY_DELAY_MS);
+        }
+      }
+    } finally {
+      this.#inProgress.delete(pid);
+      this.#deps.copies.expected.delete(pid);
+    }
+  }
+
+  /**
+   * Captures the process only if one of the targets can take it, and says where it should go.
+   * @param targets overlay addresses in order of preference
+   */
+  async captureFor(
+    process: OwnedProcess,
+    targets: 'best' | readonly string[],
+    isAutomatic = false,
+  ): Promise<[Job, Destination]> {
+    let to: Destination = 'best';
+    const job = await this.capture(process, async (found) => {
+      if (isAutomatic && found.doubt !== undefined) throw refusal([found.doubt]);
+      to = chooseDestination(found, await this.#deps.places(), targets);
+    });
+    return [job, to];
+  }
+
+  /** Captures and migrates the process for `plumpos migrate`. */
+  async migrate(process: OwnedProcess, targets: 'best' | readonly string[]): Promise<MoveReport> {
+    const { clock, run } = this.#deps;
+    const startedAt = clock.now();
+    const [job, to] = await this.captureFor(process, targets);
+    const ms = clock.now() - startedAt;
+    try {
+      const report = await run().home.move(job, to);
+      return { ...report, totalMs: report.totalMs + ms, steps: [{ name: 'capture', ms }, ...report.steps] };
+    } catch (cause) {
+      const code = cause instanceof PlumpError ? cause.code : 'PLUMP_SYSTEM';
+      const text = `process ${process.pid} has become a job, but did not migrate: ${messageOf(cause)}`;
+      throw new PlumpError(code, text, { cause });
+    }
+  }
+
+  #remember(process: OwnedProcess, error: unknown): void {
+    if (!(error instanceof PlumpError && error.cause instanceof FrozenRefusal)) return;
+    this.#frozenRefusals.set(keyOf(process), error.cause.message);
+    for (const key of [...this.#frozenRefusals.keys()].slice(0, -MAX_REMEMBERED)) this.#frozenRefusals.delete(key);
+  }
+
+  async #inspect(process: OwnedProcess, isQuick = false): Promise<Inspection> {
+    const { run, locks, inspected } = this.#deps;
+    // Both the inspection and the copy use amd64's system call numbers and registers.
+    if (run().members.some((member) => member.self && is32Bit(member))) return { reasons: [NOT_ON_32_BIT] };
+    const found = await inspect(process, { ...(await run().kernel.homeMounts()), isQuick });
+    const own = 'reasons' in found ? found.reasons : memoryShortage(found);
+    if (!isQuick) inspected(process, own);
+    const descendants = 'tree' in found ? found.tree : [];
+    const holder = locks.holderFor(stillThere(process)) ?? descendants.find((one) => locks.has(one));
+    const isOwnLock = holder?.pid === process.pid;
+    const lock = holder === undefined || isQuick ? [] : [isOwnLock ? LOCKED : `process ${holder.pid} is ${LOCKED}`];
+    return lock.length + own.length > 0 ? { reasons: [...lock, ...own] } : found;
+  }
+
+  /** Starts a job as the process's deputy would. Home calls back to copy the process into it (jobs/home/core/capture.ts). */
+  async #start({ tree, plan, terminal }: Capturable): Promise<Job> {
+    const [first] = tree;
+    const records = requestRecords(first, plan.forwarded, terminal);
+    const request = decodeDeputyRequest(Buffer.from(`${records.join('\0')}\0`, 'latin1'));
+    if (!('run' in request)) throw new PlumpError('PLUMP_PROTOCOL', 'the request for a capture is no run request');
+    const { pid, start, user, cwd } = first;
+    const full = new AbortController();
+    const limit = new PlumpError(
+      'PLUMP_REFUSED',
+      asCantmove('this home runs its maximum of jobs (plumpos ctl set jobs)'),
+    );
+    this.#deps.copies.expected.set(pid, plan.forwarded);
+    const answer = await runProgram(
+      { ...this.#deps.run(), capture: { parent: first.parent, limits: highestLimits(tree) } },
+      { pid, start, user, cwd },
+      request.run,
+      full.signal,
+      (kind) => kind === 'queued' && queueMicrotask(() => full.abort(limit)),
+    );
+    if ('job' in answer && !hasEnded(answer.job)) return answer.job;
+    // Either the job has ended at once, or that of an earlier attempt is still being removed.
+    throw new PlumpError('PLUMP_BUSY', `cannot capture process ${pid}: its job has ended`);
+  }
+}
+
+/** The original keeps its memory until the commit point. */
+function memoryShortage(found: Capturable): string[] {
+  const [wanted, free] = [memoryOf(found), availableBytes()].map((bytes) => Math.round(bytes / 2 ** 20));
+  return Number(wanted) < Number(free)
+    ? []
+    : [`copying it needs ${wanted} MB of memory at home, and ${free} MB are free`];
+}
+
+function memoryOf({ tree, plan }: Capturable): number {
+  return plan.files.reduce((sum, { bytes, directory }) => sum + (directory ? 0 : bytes), privateBytesOf(tree));
+}
+
+function immobility(places: readonly Candidate[]): string[] {
+  return places.flatMap(({ self, name, immobile }) => (self && immobile !== undefined ? `${name} ${immobile}` : []));
+}
+
+/** A process may use every feature of this member's CPU. The target needs memory for it and for its images. */
+function needOf(found: Inspection, places: readonly Candidate[]): Need {
+  const here = places.find(({ self }) => self);
+  if (here === undefined) throw new PlumpError('PLUMP_BUSY', 'this member does not know its own state yet');
+  const memoryBytes = 'tree' in found ? 2 * memoryOf(found) : 0;
+  return {
+    memoryBytes,
+    cpuFlags: here.cpuFlags,
+    xsave: here.xsave,
+    adapts: { home: here, code: [], barred: [] },
+    moves: true,
+  };
+}
+
+function blockersFor(found: Inspection, places: readonly Candidate[]): (place: Candidate) => string[] {
+  const need = needOf(found, places);
+  return (place) => placementBlockers(place, need);
+}
+
+/** @throws PlumpError PLUMP_REFUSED if none of the targets can take the process */
+function chooseDestination(
+  found: Capturable,
+  places: readonly Candidate[],
+  targets: 'best' | readonly string[],
+): Destination {
+  if (immobility(places).length > 0) throw refusal(immobility(places));
+  const others = places.filter(({ self }) => !self);
+  const blockers = blockersFor(found, places);
+  if (targets === 'best') {
+    if (bestCandidates(others, needOf(found, places), () => 0).length > 0) return 'best';
+    const why = others.flatMap(blockers).join('; ');
+    throw refusal([`no other member can take it${why && `: ${why}`}`]);
+  }
+  const named = targets.flatMap((target) => others.filter(({ overlay }) => overlay === target));
+  const chosen = named.find((place) => blockers(place).length === 0);
+  if (chosen !== undefined) return { member: chosen.overlay };
+  throw refusal(named.length === 0 ? ['the target does not answer'] : named.flatMap(blockers));
+}
+
+function keyOf({ pid, start }: OwnedProcess): string {
+  return `${pid} ${start}`;
+}
+
+function asCantmove(reason: string): string {
+  return `cantmove: ${reason}`;
+}
+
+function refusal(reasons: readonly string[]): PlumpError {
+  return new PlumpError('PLUMP_REFUSED', reasons.map(asCantmove).join('; '));
+}

@@ -1,0 +1,190 @@
+// Inspects an ordinary process and its descendants without touching them.
+import { textOf } from '../../common/base/byte-text.ts';
+import { withoutControls } from '../../common/base/controls.ts';
+import { PlumpError } from '../../common/base/errors.ts';
+import type { ProcessStat } from '../../common/base/process-stat.ts';
+import type { NeedsContext } from '../../jobs/home/home-needs.ts';
+import { pinnedReasons } from '../../jobs/home/core/placement.ts';
+import { touchedMounts } from '../../jobs/job/core/home-mounts.ts';
+import { checkFileAccess, type WantedFile } from '../../system/linux/access-check.ts';
+import type { UnfollowedMount } from '../../common/model/guest-ops.ts';
+import type { Mapping } from '../../common/model/mapping.ts';
+import { readCommandNeeds } from './command-needs.ts';
+import { descriptorDoubt } from './core/auto-rules.ts';
+import { confinementReasons } from './core/confinement.ts';
+import { type CopiedFile, directoryOf } from './core/copied-files.ts';
+import { type DescriptorPlan, planDescriptors } from './core/descriptors.ts';
+import { aboutDescendant, captureReasons } from './core/eligibility.ts';
+import { controlsTerminal, type TerminalState } from './core/job-request.ts';
+import { accessMode, type Descriptor, OPEN, type ProcessId, type ProcessTree, writesThrough } from './core/process.ts';
+import type { Surroundings } from './core/surroundings.ts';
+import { findKernelTies } from './linux/kernel-ties.ts';
+import { lockListingReasons } from './linux/lock-listing.ts';
+import { rivalReasons } from './linux/lock-rivals.ts';
+import { findOutsiders } from './linux/outsiders.ts';
+import { readCopiedFiles } from './linux/read-copied-files.ts';
+import { readTerminal, readTreeDescriptors } from './linux/read-descriptors.ts';
+import { readConfinement, readDescendants, readProcess } from './linux/read-process.ts';
+import { readUnixFacts } from './linux/read-socket.ts';
+import { readAgain } from './linux/read-stat.ts';
+import { C_CONSTANTS } from '../../common/model/c-constants.ts';
+
+/** A process whose owner has been checked. */
+export interface OwnedProcess extends ProcessId {
+  readonly uid: number;
+}
+
+/** A tree that can be captured. */
+export interface Capturable {
+  readonly tree: ProcessTree;
+  readonly plan: DescriptorPlan;
+  readonly terminal: TerminalState | undefined;
+  /** Why it is not captured automatically, although nothing shows that its result would change. */
+  readonly doubt?: string;
+}
+
+/** The reasons why a process cannot be captured, or else what its capture needs. */
+export type Inspection = { readonly reasons: readonly string[] } | Capturable;
+
+export interface InspectOptions extends Pick<NeedsContext, 'followed' | 'unfollowed'> {
+  /** Skips the checks that read other processes or start a program, and may therefore miss a reason. */
+  readonly isQuick?: boolean;
+  /** The pid of the program that has frozen the tree. */
+  readonly copier?: number;
+  /** The pid of the server of home's files for the job that gets the copy. */
+  readonly server?: number | undefined;
+}
+
+const CAN_CAPTURE = process.arch === 'x64';
+const MAX_REASONS = 32;
+const MAX_REASON_LENGTH = 500;
+
+/** @throws PlumpError PLUMP_REFUSED if the process has exited */
+export async function inspect(process: OwnedProcess, options: InspectOptions): Promise<Inspection> {
+  if (!CAN_CAPTURE) return { reasons: ['only x86-64 members can capture processes'] };
+  const stats = readDescendants(stillThere(process), C_CONSTANTS.MAX_CAPTURED_PROCESSES);
+  const confined = treeConfinement(stats, process.uid, options.copier);
+  const result =
+    confined.length > 0
+      ? { reasons: confined }
+      : await inspectState(stats, { ...options, unfollowed: options.unfollowed.map(forCapture) });
+  // Everything above was read by pid.
+  stillThere(process);
+  return 'reasons' in result ? { reasons: result.reasons.slice(0, MAX_REASONS).map(displayable) } : result;
+}
+
+/** @throws PlumpError PLUMP_REFUSED if the process has exited, even if another one has its pid now */
+export function stillThere(process: ProcessId): ProcessStat {
+  const stat = readAgain(process);
+  if (stat === undefined) throw new PlumpError('PLUMP_REFUSED', `process ${process.pid} has exited`);
+  return stat;
+}
+
+/** A capture examines open files as root, which a FUSE or network mount may deny or block forever. */
+function forCapture(mount: UnfollowedMount): UnfollowedMount {
+  const reason = "only a job that 'plumpos run' has started can migrate with files on FUSE or a network";
+  return mount.isOptional ? { ...mount, reason } : mount;
+}
+
+function displayable(reason: string): string {
+  return withoutControls(textOf(reason), '?').slice(0, MAX_REASON_LENGTH);
+}
+
+function treeConfinement(stats: readonly ProcessStat[], uid: number, copier: number | undefined): string[] {
+  if (stats.length > C_CONSTANTS.MAX_CAPTURED_PROCESSES)
+    return [`it has more than ${C_CONSTANTS.MAX_CAPTURED_PROCESSES - 1} descendants`];
+  const reasonsOf = ({ pid, state }: ProcessStat) =>
+    state === 'Z'
+      ? ['it has exited, but has not been waited for']
+      : confinementReasons(readConfinement(pid), uid, copier);
+  const [first, ...descendants] = stats as [ProcessStat, ...ProcessStat[]];
+  const own = reasonsOf(first);
+  if (own.length > 0) return own;
+  return descendants.flatMap((child) => reasonsOf(child).map((reason) => aboutDescendant(reason, child)));
+}
+
+async function inspectState(stats: readonly ProcessStat[], options: InspectOptions): Promise<Inspection> {
+  const { unfollowed: unexported, isQuick = false } = options;
+  const [states, descriptors] = await Promise.all([
+    Promise.all(stats.map(readProcess)),
+    readTreeDescriptors(stats, unexported),
+  ]);
+  const processes = states.map((state, index) => ({ ...state, descriptors: descriptors[index] ?? [] }));
+  const { files, directories, vanished } = await readCopiedFiles(processes as unknown as ProcessTree, unexported);
+  // A frozen process loses nothing, so whatever cannot be examined then is an obstacle.
+  const remains = (one: Descriptor | Mapping) => options.copier !== undefined || !vanished.has(one);
+  const tree = processes.map((process) => ({
+    ...process,
+    descriptors: process.descriptors.filter(remains),
+    mappings: process.mappings.filter(remains),
+  })) as unknown as ProcessTree;
+  // The remaining checks read every process or start a program, and most processes have a reason by now.
+  const early = judge(tree, {
+    unexported,
+    files,
+    directories,
+    outsiders: undefined,
+    peers: undefined,
+    calls: new Set(),
+    denied: new Set(),
+  });
+  if ('reasons' in early || isQuick) return early;
+  const [outsiders, denied, unix, needs, ties] = await Promise.all([
+    findOutsiders(tree, files),
+    findDenied(tree, files, unexported),
+    readUnixFacts(tree),
+    readCommandNeeds(tree, options),
+    findKernelTies(tree),
+  ]);
+  const around = { unexported, files, directories, outsiders, denied, ...unix };
+  const found = judge(tree, around);
+  const reasons = [...('reasons' in found ? found.reasons : []), ...needs, ...ties];
+  if ('reasons' in found || reasons.length > 0) return { reasons };
+  // A process that has exited meanwhile has no program, and `inspect` reports that.
+  const listings = found.plan.locks.length > 0 ? await lockListingReasons(tree).catch(() => []) : [];
+  if (listings.length > 0) return { reasons: listings };
+  const { copier, server } = options;
+  const ignored = [...tree.map(({ pid }) => pid), server ?? []].flat();
+  const rivals = await rivalReasons({ locks: found.plan.locks, uid: tree[0].user.uid, ignored, copier });
+  if (rivals.length > 0) return { reasons: rivals };
+  const doubt = descriptorDoubt(found.plan, around);
+  return doubt === undefined ? found : { ...found, doubt: displayable(doubt) };
+}
+
+function judge(tree: ProcessTree, around: Surroundings): Inspection {
+  const plan = planDescriptors(tree, around);
+  const onTerminal = plan.forwarded.find(({ as }) => as === 'tty')?.descriptor;
+  const terminal = onTerminal && readTerminal(onTerminal);
+  const reasons = [
+    ...pinnedReasons({ user: tree[0].user, network: { address: '' } }, false, []),
+    ...(onTerminal && !terminal ? ['its terminal has hung up'] : []),
+    ...(terminal && controlsTerminal(tree[0], terminal) ? ['it has switched its terminal to raw mode'] : []),
+    ...captureReasons(tree, around, plan),
+  ];
+  return reasons.length > 0 ? { reasons } : { tree, plan, terminal };
+}
+
+/** The paths that the tree has open or mapped but its user could not open again, and unwritable directories of copies. */
+async function findDenied(
+  tree: ProcessTree,
+  copied: readonly CopiedFile[],
+  unexported: readonly UnfollowedMount[],
+): Promise<ReadonlySet<string>> {
+  const wanted: WantedFile[] = tree.flatMap(({ cwd, mappings, descriptors }) => [
+    { path: cwd, modes: '' },
+    ...mappings.map((mapping) => ({ path: mapping.name, modes: writesThrough(mapping) ? 'rw' : 'r' })),
+    ...descriptors
+      .filter(({ kind }) => kind === 'file' || kind === 'directory')
+      .map((one) => ({
+        path: one.target,
+        modes: (one.flags & OPEN.path) === 0 ? (['r', 'w'][accessMode(one)] ?? 'rw') : '',
+      })),
+  ]);
+  wanted.push(
+    ...copied.flatMap((file) => directoryOf(file) ?? []).map((directory) => ({ path: directory, modes: 'w' })),
+  );
+  const distinct = [...new Map(wanted.map((file) => [`${file.modes}:${file.path}`, file])).values()];
+  const files = distinct.filter(({ path }) => path.startsWith('/') && touchedMounts(unexported, [path]).length === 0);
+  const { answers } = await checkFileAccess({ user: tree[0].user, root: '/' }, files);
+  return new Set(files.flatMap(({ path }, index) => (answers[index]?.error === undefined ? [] : path)));
+}

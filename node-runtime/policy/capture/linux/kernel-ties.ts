@@ -1,0 +1,74 @@
+// Finds the ties to other processes that have neither a descriptor nor a mapping.
+import { sharedTable } from '../../../system/linux/borrowed-descriptors.ts';
+import { readBlockedCalls } from '../../../system/linux/blocked-calls.ts';
+import { readText } from '../../../system/linux/read-text.ts';
+import { inodeOf } from '../../../common/model/mapping.ts';
+import { descriptorsOf, type ProcessTree } from '../core/process.ts';
+import { ageMsOf, numbersIn } from './read-stat.ts';
+
+/** semop, msgsnd, msgrcv and semtimedop. */
+const SYSTEM_V_CALLS = new Set([65, 69, 70, 220]);
+const SYSTEM_V_OBJECTS = { sem: 'semaphore set', msg: 'message queue', shm: 'shared memory segment' };
+
+/** Returns a reason for each tie that a job, with its own namespaces, would lose. */
+export async function findKernelTies(tree: ProcessTree): Promise<string[]> {
+  const calls = (await Promise.all(tree.map(({ pid }) => readBlockedCalls(pid)))).flat();
+  const isBlocked = calls.some(({ number }) => SYSTEM_V_CALLS.has(number));
+  return [
+    ...sharedTables(tree),
+    ...(hasLockWithoutDescriptor(tree) ? ['it may hold a lock on a mapped file for which it has no descriptor'] : []),
+    ...(isBlocked ? ['it waits for a System V semaphore or queue'] : systemVObjects(tree)),
+  ];
+}
+
+/**
+ * A mapping keeps the lock of its open file description after the descriptor has been closed. A line of /proc/locks ends
+ * with `PID DEVICE:INODE START END`, and names no process for an OFD lock.
+ */
+function hasLockWithoutDescriptor(tree: ProcessTree): boolean {
+  const isMapped = (inode: string) => tree.some(({ mappings }) => mappings.some((one) => inodeOf(one) === inode));
+  return [...readText('/proc/locks').matchAll(/^\d+: (?:FLOCK|OFDLCK) .* (-?\d+) (\w+:\w+:(\d+)) /gm)].some(
+    ([, pid, file, inode = '']) =>
+      (pid === '-1' || tree.some((one) => one.pid === Number(pid))) &&
+      isMapped(inode) &&
+      !descriptorsOf(tree).some(({ info }) => info.includes(` ${file} `)),
+  );
+}
+
+/** A descendant can have got a table only from its ancestors, so only the first process is compared with all others. */
+function sharedTables(tree: ProcessTree): string[] {
+  const own = tree.map(({ pid }) => pid);
+  return own.flatMap((pid, index) =>
+    (index === 0 ? numbersIn('/proc').filter((other) => other !== pid) : own.slice(1, index)).flatMap((other) => {
+      const table = sharedTable(pid, other);
+      return table === undefined ? [] : `process ${pid} shares its ${table} with process ${other}`;
+    }),
+  );
+}
+
+/**
+ * The kernel records at most the last user of an object. A semaphore set or queue of the same user therefore counts if
+ * anybody has used it since the process started.
+ */
+function systemVObjects(tree: ProcessTree): string[] {
+  const startedAt = Math.floor((Date.now() - ageMsOf(tree[0])) / 1000) - 1;
+  return Object.entries(SYSTEM_V_OBJECTS).flatMap(([file, what]) =>
+    readTable(`/proc/sysvipc/${file}`).flatMap((row) => {
+      const values = (...names: string[]) => names.flatMap((name) => row.get(name) ?? []);
+      const isLastUser = values('cpid', 'lpid', 'lspid', 'lrpid').some((pid) => tree.some((one) => one.pid === pid));
+      const isOfUser = file !== 'shm' && values('uid', 'cuid').includes(tree[0].user.uid);
+      const isActive = values('otime', 'stime', 'rtime', 'ctime').some((time) => time >= startedAt);
+      return isLastUser || (isOfUser && isActive)
+        ? `it may use the System V ${what} ${row.get(`${file}id`) ?? row.get('msqid')}`
+        : [];
+    }),
+  );
+}
+
+function readTable(file: string): ReadonlyMap<string, number>[] {
+  const [names = [], ...rows] = readText(file)
+    .trim()
+    .split('\n')
+    .map((line) => line.trim().split(/\s+/));
+  return rows.map((row) => new Map(names.map((name, index) => [name, Number(row[index])])));
+}

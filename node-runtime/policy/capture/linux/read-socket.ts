@@ -1,0 +1,98 @@
+// Reads what kind of socket a descriptor is, where it leads, and what the programs that hold it can do with it.
+import { dlopen } from 'node:ffi';
+import path from 'node:path';
+import { listUnixSockets } from '../../../jobs/host/linux/unix-peers.ts';
+import { type Held, withDuplicate } from '../../../system/linux/borrowed-descriptors.ts';
+import { AF_UNIX, SO, SOCK_STREAM, socketOption, SOL_SOCKET } from '../../../system/linux/socket-option.ts';
+import { linkOf } from '../../../common/model/mapping.ts';
+import { fieldOf } from '../core/confinement.ts';
+import { descriptorsOf, type ProcessTree, type SocketFacts } from '../core/process.ts';
+import { addressesOf, ANY_CALL } from '../core/sockets.ts';
+import type { Surroundings } from '../core/surroundings.ts';
+import { readImports } from './read-imports.ts';
+
+const [AF_INET, AF_INET6] = [2, 10];
+const IPPROTO_TCP = 6;
+const TCP_ULP = 31;
+const ADDRESS_BYTES = 128;
+/** An unnamed Unix socket's address has only the family. */
+const UNNAMED_BYTES = 2;
+const NOT_A_STREAM = { obstacle: 'that is not a connected stream' };
+/** It defines the calls that the others import. */
+const C_LIBRARY = /^(libc[.-]|ld-)/;
+
+const { functions: libc } = dlopen(null, {
+  getsockname: { arguments: ['i32', 'pointer', 'pointer'], return: 'i32' },
+  getpeername: { arguments: ['i32', 'pointer', 'pointer'], return: 'i32' },
+});
+
+/** @param info the text of its fdinfo */
+export function readSocket(descriptor: Held, info: string): SocketFacts {
+  const hasDescriptors = Number(fieldOf(info, 'scm_fds')) > 0;
+  if (hasDescriptors) return { obstacle: 'in which descriptors are waiting' };
+  return withDuplicate(descriptor, describe) ?? NOT_A_STREAM;
+}
+
+function describe(fd: number): SocketFacts {
+  const option = (level: number, name: number) => socketOption(fd, level, name);
+  const local = filled((address, length) => libc.getsockname(fd, address, length));
+  const remote = filled((address, length) => libc.getpeername(fd, address, length));
+  if (local === undefined || remote === undefined || option(SOL_SOCKET, SO.type) !== SOCK_STREAM) return NOT_A_STREAM;
+  if (option(SOL_SOCKET, SO.domain) === AF_UNIX) {
+    if (option(SOL_SOCKET, SO.passCredentials) !== 0) return { obstacle: 'that receives credentials' };
+    return { addresses: 'unix', isNamed: local.length > UNNAMED_BYTES || remote.length > UNNAMED_BYTES };
+  }
+  if (option(SOL_SOCKET, SO.protocol) !== IPPROTO_TCP) return { obstacle: 'of another protocol than TCP' };
+  if (option(IPPROTO_TCP, TCP_ULP) !== 0) return { obstacle: 'on which the kernel runs TLS or MPTCP' };
+  const [from, to] = [addressText(local), addressText(remote)];
+  if (from === undefined || to === undefined) return { obstacle: 'with an IPv6 address, which jobs lack' };
+  return { addresses: `${from} ${to}`, isNamed: true };
+}
+
+/** Returns the address that a call has stored, or undefined if it has failed or stored none. */
+function filled(call: (bytes: Buffer, length: Buffer) => number): Buffer | undefined {
+  const [bytes, length] = [Buffer.alloc(ADDRESS_BYTES), Buffer.alloc(4)];
+  length.writeUInt32LE(ADDRESS_BYTES);
+  const isFilled = call(bytes, length) === 0 && length.readUInt32LE(0) > 0;
+  return isFilled ? bytes.subarray(0, length.readUInt32LE(0)) : undefined;
+}
+
+/** Returns `ADDRESS PORT` for the addresses that a job can have: IPv4, also in an IPv6 socket, and ::1. */
+function addressText(address: Buffer): string | undefined {
+  const [family, port] = [address.readUInt16LE(0), address.readUInt16BE(2)];
+  const ipv4At = (offset: number) => address.subarray(offset, offset + 4).join('.');
+  if (family === AF_INET) return `${ipv4At(4)} ${port}`;
+  const digits = family === AF_INET6 ? address.toString('hex', 8, 24) : '';
+  if (/^0{20}ffff/.test(digits)) return `::ffff:${ipv4At(20)} ${port}`;
+  return /^0{31}1$/.test(digits) ? `::1 ${port}` : undefined;
+}
+
+/** Reads nothing if the tree has Unix sockets only as its stdio. */
+export async function readUnixFacts(tree: ProcessTree): Promise<Pick<Surroundings, 'peers' | 'calls'>> {
+  const stdio = tree[0].descriptors.flatMap(({ fd, target }) => (fd <= 2 ? target : []));
+  const isWanted = descriptorsOf(tree).some((one) => addressesOf(one) === 'unix' && !stdio.includes(one.target));
+  if (!isWanted) return { peers: new Map(), calls: new Set() };
+  const [sockets, calls] = await Promise.all([listUnixSockets(), readCalls(tree)]);
+  const listed = new Map(sockets.map(({ inode, peer }) => [`socket:[${inode}]`, peer]));
+  // A socket of another network namespace is not listed, so its peer is unknown and not closed.
+  const peers = descriptorsOf(tree).flatMap(({ kind, target }) =>
+    kind !== 'socket' || listed.get(target) === 0 ? [] : [[target, `socket:[${listed.get(target)}]`] as const],
+  );
+  return { peers: new Map(peers), calls };
+}
+
+async function readCalls(tree: ProcessTree): Promise<Set<string>> {
+  const [calls, seen] = [new Set<string>(), new Set<string>()];
+  for (const { pid, mappings, executable } of tree)
+    for (const mapping of mappings) {
+      const { file, name, permissions } = mapping;
+      if (file === undefined || seen.has(file) || !permissions.includes('x') || C_LIBRARY.test(path.basename(name)))
+        continue;
+      seen.add(file);
+      const imports = await readImports(`/proc/${pid}/${linkOf(mapping)}`);
+      // A static program makes its system calls without a library.
+      const isUnknown = name === executable && !imports.includes('__libc_start_main');
+      for (const call of isUnknown ? [ANY_CALL] : imports) calls.add(call);
+    }
+  return calls;
+}

@@ -1,0 +1,114 @@
+// Validates the request of `plumpos resume` and turns it into a start request for the home.
+import { newToken } from '../../system/linux/new-token.ts';
+import { textOf } from '../../common/base/byte-text.ts';
+import { durationText } from '../../common/base/duration.ts';
+import { PlumpError } from '../../common/base/errors.ts';
+import {
+  type Checkpoint,
+  checkpointIdOf,
+  resumeBlocker,
+  type SavedOutput,
+} from '../../jobs/home/core/checkpoints/checkpoint-store.ts';
+import { continuedOutputs } from '../../jobs/home/core/checkpoints/saved-files.ts';
+import type { Home } from '../../jobs/home/core/home.ts';
+import type { StartAnswer } from '../../jobs/home/core/hooks.ts';
+import type { Caller } from '../../jobs/home/linux/caller.ts';
+import { USER_FILES } from '../../jobs/home/linux/user-files.ts';
+import type { Say } from '../../jobs/home/run-server.ts';
+import type { ResumeRequest } from '../../jobs/home/wire/decode.ts';
+import { currentDeputy } from '../../jobs/job/core/job.ts';
+import { processState } from '../../system/linux/process-state.ts';
+import { findNode } from '../../common/model/find-node.ts';
+import type { JobSpec, JobUser, Stdio } from '../../common/model/job-spec.ts';
+import type { NodeView } from '../../common/model/member.ts';
+import { hasEnded } from '../../jobs/job/core/job-state.ts';
+
+export interface ResumeDeps {
+  readonly home: Pick<Home, 'checkpoints' | 'start' | 'jobs' | 'deputyGone'>;
+  readonly members: readonly NodeView[];
+}
+
+/** The caller becomes the deputy of a new job, which keeps its old PID inside. */
+export async function resumeProgram(
+  { home, members }: ResumeDeps,
+  caller: Caller,
+  { id, where, acceptsEdits }: ResumeRequest,
+  withdrawn: AbortSignal,
+  say: Say,
+): Promise<StartAnswer> {
+  const { checkpoint, previous, problem } = home.checkpoints.find(caller.user.uid, id);
+  const blocker = checkpoint
+    ? (resumeBlocker(checkpoint.spec) ?? lostGroup(checkpoint.spec.user, caller.user))
+    : problem;
+  if (checkpoint === undefined || blocker !== undefined)
+    throw new PlumpError('PLUMP_REFUSED', `cannot resume checkpoint ${id}: ${blocker}`);
+  await endWithoutDeputy(home, id);
+  const { network, stays: _stays, ...spec } = checkpoint.spec;
+  const outputs = await continuedOutputs(USER_FILES, checkpoint);
+  say('resumed', describe(checkpoint));
+  for (const { fd, path } of outputs) say('output', `${fd} ${Buffer.from(path, 'latin1').toString('hex')}`);
+  for (const note of notesOn(checkpoint, outputs)) say('note', note);
+  for (const { port } of checkpoint.options.publish) say('option', `publish=${port}`);
+  const answer = await home.start({
+    deputy: { pid: caller.pid, start: caller.start, token: newToken() },
+    spec,
+    used: [],
+    hostNetwork: false,
+    ...(network !== 'host' && { address: network.address }),
+    usedMs: checkpoint.usedMs,
+    ...(checkpoint.usage && { usage: checkpoint.usage }),
+    // The members of the old `--on` have other addresses after a reboot.
+    options: {
+      ...checkpoint.options,
+      resumes: id,
+      acceptsEditsAfter: acceptsEdits ? [checkpoint.token, ...(previous ? [previous.checkpoint.token] : [])] : [],
+      where: where?.map((name) => findNode(members, name).overlay) ?? 'best',
+    },
+    now: true,
+    withdrawn,
+    onWait: () => say('waiting', ''),
+    onStart: () => say('starting', ''),
+    onQueued: () => say('queued', 'the job is queued (plumpos ctl set jobs)'),
+  });
+  if (previous !== undefined && home.checkpoints.isNewest(previous.checkpoint))
+    say('note', fallbackNote(previous.checkpoint));
+  return answer;
+}
+
+function fallbackNote({ takenAt }: Checkpoint): string {
+  const age = durationText(Math.max(0, Date.now() - takenAt) / 1000);
+  return `the newest checkpoint is unusable, so the job continues from the one of ${age} ago ('plumpos events' says why)`;
+}
+
+function notesOn({ files, delivered }: Checkpoint, outputs: readonly SavedOutput[]): string[] {
+  if (files === undefined) return ['an earlier release wrote this checkpoint, so its files cannot be checked'];
+  const repeated = delivered === undefined ? outputs : [];
+  return repeated.map(({ path }) => `the output since the checkpoint will appear again in ${textOf(path)}`);
+}
+
+/** The deputy of the previous job may have exited so recently that home has not noticed it. */
+async function endWithoutDeputy(home: ResumeDeps['home'], id: string): Promise<void> {
+  for (const job of home.jobs().filter((each) => !hasEnded(each) && checkpointIdOf(each) === id)) {
+    const { pid, start } = currentDeputy(job);
+    if (processState(pid)?.start !== start) await home.deputyGone(job);
+  }
+}
+
+/** The restored tasks have the groups of the checkpoint, which must not return a right that the user has lost. */
+function lostGroup(before: JobUser, now: JobUser): string | undefined {
+  const lost = [before.gid, ...before.groups].find((group) => group !== now.gid && !now.groups.includes(group));
+  return lost === undefined ? undefined : `the job is in the group ${lost}, and you are not`;
+}
+
+/** Tells the deputy which descriptors it must serve, in the form that jobs/home/native/plumpos/resume.c reads. */
+function describe({ spec, delivered = [0, 0, 0] }: Checkpoint): string {
+  return [spec.stdio.map(letterOf).join(''), fileCount(spec), ...delivered].join(' ');
+}
+
+function letterOf(kind: Stdio): string {
+  return kind === 'pipe' ? 'p' : kind === 'tty' ? 't' : '-';
+}
+
+function fileCount({ extras = [] }: JobSpec): number {
+  return extras.filter(({ kind }) => typeof kind === 'object' && 'path' in kind).length;
+}

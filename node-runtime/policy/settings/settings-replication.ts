@@ -1,0 +1,141 @@
+// Replicates the settings of diskless nodes to other members, so that they survive a reboot.
+import path from 'node:path';
+import type { Clock } from '../../common/base/clock.ts';
+import { integer, list, object, text } from '../../common/base/decoder.ts';
+import { messageOf, PlumpError } from '../../common/base/errors.ts';
+import type { Log } from '../../common/base/log.ts';
+import { pollAfter } from '../../common/base/paced-polls.ts';
+import { ReplicaStore, MAX_REPLICAS } from './core/replica-store.ts';
+import { replicaHolders } from './core/replica-holders.ts';
+import { type OwnState, untouched, withReplica, withSet } from './core/own-replica.ts';
+import { decodeSettingsReplica, type SettingsReplica } from '../../common/model/settings-replica.ts';
+import type { NodeView } from '../../common/model/member.ts';
+import { saveState, loadState } from '../../system/linux/state-file.ts';
+import type { EventRing } from '../../common/events/events.ts';
+import type { SettingsFile } from './job-settings.ts';
+
+export interface SettingsReplicationDeps {
+  readonly settings: SettingsFile;
+  readonly stateDirectory: string;
+  /** The kernel's boot ID. */
+  readonly boot: string;
+  members(): readonly NodeView[];
+  /** Sends this member's replica to an overlay address. The reply is the peer's copy if that takes precedence. */
+  tell(member: string, own: SettingsReplica): Promise<SettingsReplica | undefined>;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly events: Pick<EventRing, 'publish'>;
+}
+
+const POLL_INTERVAL_MS = 2000;
+/** The maximum number of concurrent exchanges. */
+const MAX_EXCHANGES = 4;
+
+const decodeReplicas = list(decodeSettingsReplica, MAX_REPLICAS);
+const decodeOwn = object({ version: integer(), boot: text(), touched: list(text(), 100) });
+
+/** Sends and restores this member's settings if it is a node, and stores the replicas of other nodes. */
+export class SettingsReplication implements Disposable {
+  readonly #deps: SettingsReplicationDeps;
+  readonly #store: ReplicaStore;
+  readonly #file: string;
+  #own: OwnState;
+  /** By member: the state that it last received from this one. */
+  readonly #sent = new Map<string, string>();
+  readonly #sending = new Set<string>();
+  /** The holders of this member's replica, and the member list that they were chosen from. */
+  #chosen: { readonly members: readonly NodeView[]; readonly holders: readonly NodeView[] } | undefined;
+  #timer: Disposable | undefined;
+
+  constructor(deps: SettingsReplicationDeps) {
+    const { stateDirectory, boot, log } = deps;
+    this.#deps = deps;
+    this.#file = path.join(stateDirectory, 'own-settings.json');
+    this.#own = loadState(this.#file, decodeOwn, log) ?? untouched(boot);
+    const replicasFile = path.join(stateDirectory, 'keepsakes.json');
+    this.#store = new ReplicaStore(loadState(replicasFile, decodeReplicas, log) ?? [], (all) =>
+      saveState(replicasFile, all),
+    );
+    deps.settings.onSet = (keys) => this.#change(withSet(this.#own, keys, boot));
+    this.#poll();
+  }
+
+  [Symbol.dispose](): void {
+    this.#timer?.[Symbol.dispose]();
+    this.#deps.settings.onSet = undefined;
+  }
+
+  /** Handles a replica from another member. @throws PlumpError PLUMP_DENIED if the MAC address is not the sender's */
+  exchange(sender: string, given: SettingsReplica): SettingsReplica | undefined {
+    const macs = this.#deps.members().find(({ overlay }) => overlay === sender)?.macs ?? [];
+    return this.#store.exchange(given, macs);
+  }
+
+  #poll(): void {
+    const { clock, members } = this.#deps;
+    this.#timer = pollAfter(clock, POLL_INTERVAL_MS, () => this.#poll());
+    const all = members();
+    const self = all.find((view) => view.self);
+    const mac = self?.macs[0];
+    if (self?.kind !== 'node' || mac === undefined) return;
+    for (const { overlay } of this.#holdersAmong(all, mac))
+      if (
+        this.#sent.get(overlay) !== this.#stateKey() &&
+        !this.#sending.has(overlay) &&
+        this.#sending.size < MAX_EXCHANGES
+      )
+        void this.#sendTo(overlay, mac);
+  }
+
+  #holdersAmong(members: readonly NodeView[], mac: string): readonly NodeView[] {
+    if (this.#chosen?.members === members) return this.#chosen.holders;
+    for (const address of this.#sent.keys())
+      if (!members.some(({ overlay }) => overlay === address)) this.#sent.delete(address);
+    this.#chosen = { members, holders: replicaHolders(mac, members) };
+    return this.#chosen.holders;
+  }
+
+  async #sendTo(member: string, mac: string): Promise<void> {
+    const { settings, log } = this.#deps;
+    const { version, boot } = this.#own;
+    const name = this.#stateKey();
+    this.#sending.add(member);
+    try {
+      const newer = await this.#deps.tell(member, { mac, version, boot, settings: JSON.stringify(settings.stored()) });
+      this.#sent.set(member, name);
+      if (newer !== undefined) this.#adopt(newer, member);
+    } catch (error) {
+      // An older version does not have this call, so a retry would not help.
+      if (error instanceof PlumpError && error.code === 'PLUMP_PROTOCOL') this.#sent.set(member, name);
+      log.debug('settings could not be exchanged', { member, error: messageOf(error) });
+    } finally {
+      this.#sending.delete(member);
+    }
+  }
+
+  #adopt(replica: SettingsReplica, member: string): void {
+    const { settings, boot, events, members } = this.#deps;
+    const parsed = { ...replica, settings: JSON.parse(replica.settings) as Readonly<Record<string, unknown>> };
+    const now = withReplica(this.#own, settings.stored(), parsed, boot);
+    if (now === undefined) return;
+    settings.restore(now.settings);
+    this.#change(now.state);
+    const from = members().find(({ overlay }) => overlay === member)?.name ?? member;
+    const names = Object.keys(settings.stored()).join(', ');
+    events.publish(
+      'settings.back',
+      `settings of this machine came back from ${from}: ${names || 'none'}`,
+      settings.stored(),
+    );
+  }
+
+  #change(state: OwnState): void {
+    this.#own = state;
+    saveState(this.#file, state);
+  }
+
+  /** Identifies the current state of the settings. */
+  #stateKey(): string {
+    return `${this.#own.version} ${this.#own.boot}`;
+  }
+}

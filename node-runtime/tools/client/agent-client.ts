@@ -1,0 +1,192 @@
+// The client of the local agent's HTTP API, which the commands use.
+import { existsSync } from 'node:fs';
+import { request } from 'node:http';
+import { connect } from 'node:net';
+import { ERROR_CODES, type ErrorCode, PlumpError } from '../../common/base/errors.ts';
+import { C_CONSTANTS } from '../../common/model/c-constants.ts';
+import type { ClusterEvent } from '../../common/model/event.ts';
+import type { HistoryView } from '../../common/model/history.ts';
+import {
+  type ControlRequest,
+  type ControlResult,
+  decodeControlResult,
+  SWEEP_TIMEOUT_MS,
+} from '../../common/model/member-control.ts';
+import type { NodeView } from '../../common/model/member.ts';
+import { LEAVE_TIMES } from '../../common/model/leave-times.ts';
+import { decodeDirectories, type MountsChange } from '../../common/model/listed-mounts.ts';
+import { decodeShares, type Share, type ShareChange } from '../../common/model/mfs.ts';
+import { PATHS } from '../../common/model/paths.ts';
+import { decodePowerResult, decodeWakeTarget, type PowerApi } from '../../common/model/power.ts';
+import { decodeSpeedView, type SpeedView } from '../../common/model/speed.ts';
+import type { Status } from '../../common/model/status.ts';
+import { decodeNumbers, type Numbers } from '../../common/model/submission.ts';
+import { type CheckpointsClient, checkpointsClient } from './checkpoints-client.ts';
+import { decodeEvents, decodeNodes, decodeStatus, responseList } from './decode.ts';
+import { readEventStream } from './event-stream.ts';
+import { historyClient } from './history-client.ts';
+import { type JobsClient, jobsClient } from './jobs-client.ts';
+import { noAgent } from './no-agent.ts';
+
+const REQUEST_TIMEOUT_MS = 30_000;
+/** A restarting agent is expected back within this time. */
+export const AGENT_AWAY_MS = 60_000;
+
+/** The API of this machine's agent. */
+export interface AgentClient {
+  status(): Promise<Status>;
+  /** @param ask whose load to fetch first: a member's overlay address, or `missing` for all whose load is unknown. */
+  nodes(ask?: string): Promise<NodeView[]>;
+  events(after?: number): Promise<ClusterEvent[]>;
+  /** Yields the recorded events and then new ones, until the signal aborts or the agent stops. */
+  follow(after: number, signal: AbortSignal): AsyncGenerator<ClusterEvent>;
+  /** Measures the speed again. */
+  tune(): Promise<SpeedView>;
+  leave(): Promise<void>;
+  join(code: string | undefined): Promise<void>;
+  /** Assigns numbers and peers from the text of a map file. Undefined removes the map. */
+  setMap(text: string | undefined): Promise<void>;
+  setPeers(peers: readonly string[]): Promise<void>;
+  setAddress(nic: string, cidr: string, gateway: string | undefined): Promise<void>;
+  /** Reads the settings of members or, with `set` or `sweep`, changes them. */
+  control(request: ControlRequest): Promise<ControlResult[]>;
+  /** Applies the change, if there is one, and returns the directories that this member shares. */
+  shares(change?: ShareChange): Promise<readonly Share[]>;
+  /** Applies the change, if there is one, and returns the caller's list of `plumpos mounts`. */
+  mounts(change?: MountsChange): Promise<readonly string[]>;
+  /** Returns the metrics in the Prometheus text format. */
+  metrics(): Promise<string>;
+  /** Prepares the caller's store of submissions, and returns `count` consecutive numbers that nobody else gets. */
+  takeNumbers(count: number): Promise<Numbers>;
+  /** Starts the supervisor of the caller's store, unless it runs. */
+  startSupervisor(): Promise<void>;
+  readonly power: PowerApi;
+  readonly jobs: JobsClient;
+  readonly history: HistoryView;
+  readonly checkpoints: CheckpointsClient;
+}
+
+/**
+ * Creates a client on the agent's Unix socket. Every call throws PlumpError PLUMP_NO_AGENT if no agent answers.
+ * @param signal cancels the wait for a response, but not the requested operation.
+ */
+export function agentClient(signal?: AbortSignal): AgentClient {
+  const get = (path: string) => call('GET', path, { signal });
+  const post = (path: string, body: unknown, ms?: number) => call('POST', path, { body, ms, signal });
+  const wakeTargets = responseList(decodeWakeTarget, 'nodes');
+  return {
+    status: async () => decodeStatus(await get('/v1/status')),
+    nodes: async (ask) => decodeNodes(await get(ask === undefined ? '/v1/nodes' : `/v1/nodes?ask=${ask}`)),
+    events: async (after = 0) => decodeEvents(await get(`/v1/events?after=${after}`)),
+    follow: (after, until) => readEventStream(PATHS.agentSocket, after, until),
+    tune: async () => decodeSpeedView(await post('/v1/speed/tune', {}), 'the speed'),
+    leave: async () => void (await post('/v1/leave', {}, LEAVE_TIMES.asked)),
+    join: async (code) => void (await post('/v1/join', code === undefined ? {} : { code })),
+    setMap: async (text) => void (await post('/v1/map', text === undefined ? {} : { map: text })),
+    setPeers: async (peers) => void (await post('/v1/peers', { peers })),
+    setAddress: async (nic, cidr, gateway) =>
+      void (await post('/v1/address', { nic, cidr, ...(gateway === undefined ? {} : { gateway }) })),
+    async control(asked) {
+      const query = asked.on === 'all' ? '' : `?on=${encodeURIComponent(asked.on.join(','))}`;
+      const isRead = asked.set === undefined && asked.sweep === undefined;
+      const results = await (isRead
+        ? get(`/v1/members/ctl${query}`)
+        : post('/v1/members/ctl', asked, SWEEP_TIMEOUT_MS));
+      return responseList(decodeControlResult, 'results')(results);
+    },
+    power: {
+      switch: async (asked) =>
+        responseList(decodePowerResult, 'results')(await post('/v1/members/power', asked, 2 * SWEEP_TIMEOUT_MS)),
+      known: async () => wakeTargets(await get('/v1/members/wake')),
+      wake: async (asked) => wakeTargets(await post('/v1/members/wake', asked)),
+    },
+    mounts: async (change) =>
+      decodeDirectories(await (change ? post('/v1/mounts', change) : get('/v1/mounts')), 'mounts'),
+    shares: async (change) => decodeShares(await (change ? post('/v1/shares', change) : get('/v1/shares')), 'shares'),
+    metrics: async () => String(await get('/metrics')),
+    takeNumbers: async (count) => decodeNumbers(await post('/v1/submissions/numbers', { count }), 'the numbers'),
+    startSupervisor: async () => void (await post('/v1/submissions/start', {})),
+    checkpoints: checkpointsClient((method, path, body, ms) => call(method, path, { body, ms, signal })),
+    history: historyClient((method, path, body) => call(method, path, { body, signal })),
+    jobs: jobsClient((method, path, body, ms) => call(method, path, { body, ms, signal })),
+  };
+}
+
+/** Whether this process belongs to a job. */
+export function isInsideJob(): boolean {
+  return existsSync(C_CONSTANTS.SHIM_INSIDE);
+}
+
+/** Lets the job that this process is in start inner jobs. @throws PlumpError with the reason why it may not */
+export async function makeOuter(): Promise<void> {
+  await call('POST', '/v1/outer', { socket: PATHS.innerSocket });
+}
+
+/** Only a job that always stays at home sees /run. */
+function usualSocket(): string {
+  return isInsideJob() && !existsSync(PATHS.run) ? PATHS.innerSocket : PATHS.agentSocket;
+}
+
+/** Whether an agent answers on this machine. */
+export async function agentAnswers(): Promise<boolean> {
+  try {
+    await call('GET', '/healthz');
+    return true;
+  } catch (error) {
+    if (error instanceof PlumpError && error.code === 'PLUMP_NO_AGENT') return false;
+    throw error;
+  }
+}
+
+interface Call {
+  readonly socket?: string;
+  readonly body?: unknown;
+  readonly ms?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+function call(method: string, path: string, details: Call = {}): Promise<unknown> {
+  const { socket = usualSocket(), body, ms = REQUEST_TIMEOUT_MS, signal } = details;
+  return new Promise((resolve, reject) => {
+    const failed = (error: unknown) =>
+      reject(
+        signal?.aborted === true ? (signal.reason as Error) : error instanceof PlumpError ? error : noAgent(error),
+      );
+    // Bypass http's connection pool, which would take a tenth of a short command's run time.
+    const options = {
+      createConnection: () => connect({ path: socket, timeout: ms }),
+      method,
+      path,
+      timeout: ms,
+    };
+    const sent = request({ ...options, ...(signal && { signal }) }, (response) => {
+      const chunks: Buffer[] = [];
+      response.on('data', (chunk: Buffer) => chunks.push(chunk));
+      response.on('error', failed);
+      response.on('end', () => {
+        try {
+          const text = Buffer.concat(chunks).toString('utf8');
+          const answer: unknown = response.headers['content-type']?.startsWith('text/plain') ? text : JSON.parse(text);
+          if (response.statusCode === 200) resolve(answer);
+          else reject(errorFromResponse(answer));
+        } catch (cause) {
+          reject(new PlumpError('PLUMP_PROTOCOL', `the agent's response to ${path} is not valid JSON`, { cause }));
+        }
+      });
+    });
+    sent.on('timeout', () => sent.destroy(new PlumpError('PLUMP_TIMEOUT', `the agent did not answer ${path} in time`)));
+    sent.on('error', failed);
+    sent.end(body === undefined ? undefined : JSON.stringify(body));
+  });
+}
+
+function errorFromResponse(answer: unknown): PlumpError {
+  const { error } = (answer ?? {}) as { error?: { code?: unknown; message?: unknown; hint?: unknown } };
+  const known = Object.keys(ERROR_CODES).find((code) => code === error?.code) as ErrorCode | undefined;
+  const hint = typeof error?.hint === 'string' ? { hint: error.hint } : {};
+  return new PlumpError(
+    known ?? 'PLUMP_PROTOCOL',
+    String(error?.message ?? 'the agent refused without a reason'),
+    hint,
+  );
+}

@@ -1,0 +1,72 @@
+// Reads the detached sweeps of a store.
+import path from 'node:path';
+import { PlumpError } from '../../../common/base/errors.ts';
+import type { SweepView } from '../../../common/model/submission.ts';
+import { Store } from './store.ts';
+
+/** The files of a sweep that take the batch's stdout and stderr. */
+export const OUTPUT_FILES = ['stdout', 'stderr'] as const;
+
+/** A sweep's last commit. Its log and its output are brought back to this state after an interruption. */
+export interface SweepMark {
+  /** The newest lines of the job log as a byte string, and their offset. */
+  readonly lines: string;
+  readonly logBytes: number;
+  /** The sizes of the output files after those jobs. */
+  readonly outputBytes: readonly number[];
+}
+
+/** A row of the table `sweeps`. Times are milliseconds since 1970. */
+export interface SweepRow extends Omit<SweepView, 'submitted' | 'expectedEnd' | 'ended' | 'status' | 'text'> {
+  readonly submitted: number;
+  /** 1 if the output is printed while the jobs run. */
+  readonly isLive: number;
+  readonly isCancelled: number;
+  /** A {@link SweepMark} as JSON. */
+  readonly mark: string;
+  readonly expectedEnd: number | null;
+  readonly ended: number | null;
+  readonly status: number | null;
+  readonly text: string | null;
+}
+
+export function sweepDirectory({ directory }: Store, number: number): string {
+  return path.join(directory, `${number}`);
+}
+
+/** @throws PlumpError PLUMP_REFUSED if the user has no such sweep */
+export function sweepRow(store: Store | undefined, number: number): SweepRow {
+  const row = store?.all<SweepRow>('SELECT * FROM sweeps WHERE number = ?', number)[0];
+  if (row !== undefined) return row;
+  throw new PlumpError('PLUMP_REFUSED', `you have no sweep ${number}`, { hint: "'plumpos sweeps' lists yours" });
+}
+
+export function markOf({ mark }: SweepRow): SweepMark {
+  return JSON.parse(mark) as SweepMark;
+}
+
+/** Returns the calling user's sweeps, oldest first. */
+export function listSweeps(): SweepView[] {
+  using store = Store.existing();
+  return (store?.all<SweepRow>('SELECT * FROM sweeps ORDER BY number') ?? []).map(sweepView);
+}
+
+export function sweepView(row: SweepRow): SweepView {
+  const { number, state, command, directory, joblog, total, done, failed, expectedEnd, ended, status, text } = row;
+  const time = (ms: number) => new Date(ms).toISOString();
+  return {
+    number,
+    state,
+    command,
+    directory,
+    joblog,
+    total,
+    done,
+    failed,
+    submitted: time(row.submitted),
+    ...(expectedEnd !== null && { expectedEnd: time(expectedEnd) }),
+    ...(ended !== null && { ended: time(ended) }),
+    ...(status !== null && { status }),
+    ...(text !== null && { text }),
+  };
+}

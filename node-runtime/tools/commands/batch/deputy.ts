@@ -1,0 +1,144 @@
+// One try at a job of a batch: the process of its `plumpos run`.
+import { closeSync } from 'node:fs';
+import { Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type BackoffPolicy, nextBackoffMs } from '../../../common/base/backoff.ts';
+import { posixSpawn, reap, socketPair, type WaitStatus } from '../../../system/linux/posix-spawn.ts';
+import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
+import { decodeReport, type DeputyReport } from './deputy-report.ts';
+import type { JobExit } from './job-log.ts';
+import type { Place } from './place.ts';
+
+/** The time between SIGTERM and SIGKILL. */
+const GRACE_MS = 3000;
+/** How often the agent is asked whether a job with a timeout has left the queue. */
+const QUEUE_POLL_MS = 1000;
+/** The descriptor after stderr. */
+const REPORT_FD = 3;
+/** A deputy usually exits a moment after it has closed its report. If it runs on, it is checked less and less often. */
+const REAP_BACKOFF: BackoffPolicy = { initialMs: 1, maxMs: 100 };
+
+export interface DeputyOptions {
+  readonly place: Place;
+  readonly cwd?: string;
+  /** Signals reach all of the job's foreground processes, and not only its program. */
+  readonly signalsGroup?: boolean;
+  /** Called when the job has its turn. It starts only if the result is true. */
+  readonly confirm?: () => boolean;
+  /** Called when a job with `confirm` has its place in home's queue. It may be called again. */
+  readonly onEntered?: () => void;
+}
+
+export class Deputy {
+  readonly pid: number;
+  readonly exit: Promise<JobExit & DeputyReport>;
+  readonly #place: Place;
+  readonly #hasGroup: boolean;
+  readonly #ended = new AbortController();
+  readonly #spawnedAt = Date.now();
+  #endedAt: number | undefined;
+  timedOut = false;
+
+  /**
+   * Inside a job, the program is a child of `plumpos run`. They then get a process group, so that all end together.
+   * @throws SpawnError if `plumpos run` cannot be started
+   */
+  constructor(args: readonly string[], env: NodeJS.ProcessEnv, stdio: readonly number[], options: DeputyOptions) {
+    const { place, cwd, confirm } = options;
+    this.#place = place;
+    this.#hasGroup = place.jobs === undefined || options.signalsGroup === true;
+    const program = {
+      file: 'plumpos',
+      args: ['run', '--no-tty', ...args],
+      env: {
+        ...env,
+        PLUMPOS_DETACH: undefined,
+        [C_CONSTANTS.BATCH_REPORT_VARIABLE]: String(REPORT_FD),
+        [C_CONSTANTS.INNER_VARIABLE]: place.jobs === undefined ? '0' : '1',
+        [C_CONSTANTS.CONFIRM_VARIABLE]: confirm && '1',
+      },
+      ...(cwd !== undefined && { cwd }),
+      isDetached: this.#hasGroup,
+    };
+    const [ours, theirs] = socketPair();
+    try {
+      this.pid = posixSpawn(program, [...stdio, theirs]);
+    } catch (error) {
+      closeSync(ours);
+      throw error;
+    } finally {
+      closeSync(theirs);
+    }
+    this.exit = this.#wait(new Socket({ fd: ours, readable: true, writable: confirm !== undefined }), options);
+  }
+
+  /** Asks the job to end. With `force`, it is killed if it does not. */
+  terminate(force: boolean, graceMs = GRACE_MS): void {
+    this.signal('SIGTERM');
+    if (force) void this.#sleep(graceMs).then(() => this.signal('SIGKILL'));
+  }
+
+  /** Terminates the job once it has run this long. The time in the queue does not count. */
+  async limit(ms: number): Promise<void> {
+    await this.#sleep(ms);
+    await this.#sleep((await this.startTime(QUEUE_POLL_MS)) + ms - Date.now());
+    this.timedOut = this.#endedAt === undefined;
+    this.terminate(true);
+  }
+
+  /** Waits until the job has left the queue, and returns that wall-clock time. For a job that is over, its end will do. */
+  async startTime(pollMs: number): Promise<number> {
+    if (this.#place.jobs === undefined) return this.#spawnedAt;
+    while (this.#endedAt === undefined) {
+      const job = (await this.#place.listJobs()).find(({ pid }) => pid === this.pid);
+      if (job !== undefined && job.state !== 'queued' && job.state !== 'starting') return Date.parse(job.started);
+      await this.#sleep(pollMs);
+    }
+    return this.#endedAt;
+  }
+
+  async #wait(stream: Socket, { confirm, onEntered }: DeputyOptions): Promise<JobExit & DeputyReport> {
+    let text = '';
+    stream.on('data', (bytes: Buffer) => (text += bytes.toString())).on('error', () => {});
+    const answer = () => {
+      // The agent of an earlier release sends `confirm` without `entered`.
+      if (/^(entered|confirm) 1$/m.test(text)) onEntered?.();
+      if (!/^confirm 1$/m.test(text)) return;
+      stream.off('data', answer);
+      if (confirm?.() === true) stream.write('\n');
+      else this.signal('SIGKILL');
+    };
+    if (confirm !== undefined) stream.on('data', answer);
+    await new Promise((closed) => stream.once('close', closed));
+    const { status, signal } = await this.#reap();
+    const report = decodeReport(text);
+    const killedBy = report.signal || signal;
+    return { ...report, status: killedBy === 0 ? status : 0, signal: killedBy };
+  }
+
+  async #reap(): Promise<WaitStatus> {
+    let exit = reap(this.pid);
+    for (let delayMs: number | undefined; exit === undefined; exit = reap(this.pid)) {
+      delayMs = nextBackoffMs(REAP_BACKOFF, delayMs);
+      await sleep(delayMs);
+    }
+    this.#endedAt = Date.now();
+    this.#ended.abort('ended');
+    return exit;
+  }
+
+  signal(signal: NodeJS.Signals | number, toGroup = this.#hasGroup): void {
+    // The PID is free for reuse once the deputy has been reaped.
+    if (this.#endedAt !== undefined) return;
+    try {
+      process.kill(toGroup ? -this.pid : this.pid, signal);
+    } catch {
+      // It has just ended.
+    }
+  }
+
+  /** Returns early when the deputy ends. */
+  #sleep(ms: number): Promise<void> {
+    return sleep(Math.max(0, ms), undefined, { signal: this.#ended.signal }).catch(() => {});
+  }
+}

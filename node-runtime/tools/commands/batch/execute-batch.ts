@@ -1,0 +1,94 @@
+// Connects the parts of a running batch to each other and to this process.
+import type { Io } from '../../../common/cli/verb.ts';
+import type { JobLog } from './job-log.ts';
+import { type BeginCommit, jobRecorder } from './job-recorder.ts';
+import { JobRunner } from './job-runner.ts';
+import type { OpenBatch, Settings } from './open-batch.ts';
+import { MAX_JOBS } from './option-values.ts';
+import { Output } from './output.ts';
+import { fittingJobs, type Place } from './place.ts';
+import type { Progress } from './progress.ts';
+import { ResultsDirectory } from './results-directory.ts';
+import { Batch } from './run-batch.ts';
+
+/** The status that a shell reports for a program that SIGPIPE ended. */
+const SIGPIPE_STATUS = 141;
+
+export interface Execution {
+  readonly log: JobLog | undefined;
+  readonly progress: Progress;
+  /** What a detached sweep adds. Nobody can interrupt it twice, so a stop also kills the jobs that go on. */
+  readonly detached?: { readonly beginCommit: BeginCommit; awaitsMembers(): boolean };
+}
+
+/** Runs the jobs, prints the summary and returns the exit status. @throws the reason of `io.signal` if that aborts */
+export async function executeBatch(batch: OpenBatch, execution: Execution, io: Io): Promise<number> {
+  const [{ settings, names }, { progress }] = [batch, execution];
+  using results = settings.results === undefined ? undefined : new ResultsDirectory(settings.results, names);
+  try {
+    await runJobs(batch, execution, results, io);
+  } finally {
+    // Scripts and cron take any output on stderr for trouble.
+    const usage = io.interactive || settings.bar || settings.summary ? progress.usage.lines() : [];
+    for (const line of [...usage, ...progress.summary()]) io.err(line);
+  }
+  io.signal.throwIfAborted();
+  return progress.exitStatus;
+}
+
+async function runJobs(
+  { settings, place, planWith }: OpenBatch,
+  { log, progress, detached }: Execution,
+  results: ResultsDirectory | undefined,
+  io: Io,
+): Promise<void> {
+  const { runOptions, timeoutMs, delayMs, tag } = settings;
+  const [plan, begun] = [planWith(log), performance.now()];
+  const text = () => progress.bar(plan.source.count, performance.now() - begun);
+  const bar = io.interactive || settings.bar ? { text, inPlace: io.interactive } : undefined;
+  using output = new Output(process.stdout, process.stderr, bar);
+  const runner = new JobRunner({
+    place,
+    runOptions,
+    timeoutMs,
+    tries: settings.retries,
+    details: log !== undefined,
+    awaitsMembers: detached?.awaitsMembers,
+    warn: (warning) => output.warn(warning),
+  });
+  const live = settings.ungroup ? 'none' : settings['line-buffer'] ? 'line' : 'job';
+  const batch = new Batch({
+    plan,
+    progress,
+    results,
+    runner,
+    output,
+    record: log && jobRecorder(log, detached?.beginCommit),
+    window: () => windowFor(place, settings),
+    keepOrder: settings['keep-order'],
+    tag,
+    buffering: results === undefined ? live : 'job',
+    delayMs,
+  });
+  const stop = () => batch.stop(detached !== undefined);
+  // This process exits at once, and with status 0, if the reader of its output has gone.
+  const exiting = (status: number) => void (process.exitCode = status || SIGPIPE_STATUS);
+  io.signal.addEventListener('abort', stop, { once: true });
+  process.on('exit', exiting);
+  try {
+    if (!io.signal.aborted) await batch.run();
+  } finally {
+    io.signal.removeEventListener('abort', stop);
+    process.off('exit', exiting);
+  }
+}
+
+/**
+ * Two jobs for each CPU, so that one is already queued whenever a CPU becomes free. Local processes have no queue, and
+ * with --halt a queued job would start just when the batch should end.
+ */
+function windowFor(place: Place, { jobs, halt, cores }: Settings): number {
+  const slots = fittingJobs(place, cores);
+  const window = place.jobs === undefined || halt !== undefined ? slots : 2 * (slots + 1);
+  return jobs?.(fittingJobs(place)) ?? Math.min(MAX_JOBS, window);
+}

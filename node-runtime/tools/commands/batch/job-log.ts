@@ -1,0 +1,202 @@
+// The job log of a batch: one line for each finished job, in the columns of GNU parallel. docs/batch.md has the format.
+import { constants } from 'node:fs';
+import { type FileHandle, open } from 'node:fs/promises';
+import path from 'node:path';
+import { crc32 } from 'node:zlib';
+import { textOf } from '../../../common/base/byte-text.ts';
+import { messageOf, PlumpError } from '../../../common/base/errors.ts';
+
+/** How a job ended. `signal` is 0 unless a signal killed it, and `status` is 0 in that case. */
+export interface JobExit {
+  readonly status: number;
+  readonly signal: number;
+}
+
+export interface LogEntry extends JobExit {
+  readonly seq: number;
+  readonly host: string;
+  /** Wall-clock milliseconds. */
+  readonly startedAt: number;
+  readonly endedAt: number;
+  /** The size of its block, with --pipe. */
+  readonly inputBytes: number;
+  readonly outputBytes: number;
+  /** A byte string. */
+  readonly command: string;
+}
+
+/** The status of `plumpos run` for a job that was lost or could not be started. */
+export const PLUMPOS_FAILED = 125;
+
+const COLUMNS = 'Seq\tHost\tStarttime\tJobRuntime\tSend\tReceive\tExitval\tSignal\tCommand';
+const HEADER = `${COLUMNS} (v1)`;
+const ENTRY = /^([1-9]\d{0,8})(?:\t[^\t]*){3}\t([^\t]*)\t[^\t]*\t(-?\d{1,3})\t(\d{1,2})\t(.*?)\r?$/s;
+
+export function hasFailed({ status, signal }: JobExit): boolean {
+  return status !== 0 || signal !== 0;
+}
+
+/** Each line is flushed before the next is written, so a power cut can damage only the last one, which is dropped. */
+export class JobLog implements AsyncDisposable {
+  readonly #handle: FileHandle;
+  readonly #file: string;
+  /** By job number: the CRC of its command times 2^16, plus its signal times 2^8, plus its status. */
+  readonly #earlier: number[] = [];
+  /** By job number: the size of its block, if it had one. */
+  readonly #inputBytes: number[] = [];
+  /** The jobs that have failed in a line at or after `#ownFrom`. */
+  readonly #ownFailures = new Set<number>();
+  readonly #ownFrom: number;
+  #size = 0;
+
+  private constructor(handle: FileHandle, file: string, ownFrom: number) {
+    this.#ownFrom = ownFrom;
+    this.#handle = handle;
+    this.#file = file;
+  }
+
+  /**
+   * Opens the log. `keep` continues it, `replace` starts it afresh, and `read` changes nothing.
+   * @param ownFrom the offset from which an interrupted run of the same detached sweep has written the lines
+   * @throws PlumpError PLUMP_INPUT if the file exists and is not a job log; PLUMP_DISK if it cannot be written
+   */
+  static async open(file: string, mode: 'keep' | 'replace' | 'read', ownFrom = Infinity): Promise<JobLog> {
+    const flags = mode === 'read' ? constants.O_RDONLY : constants.O_RDWR | constants.O_CREAT;
+    const handle = await open(file, flags, 0o666).catch((cause: unknown) => Promise.reject(diskError(file, cause)));
+    const log = new JobLog(handle, file, ownFrom);
+    try {
+      if (!(await handle.stat()).isFile())
+        throw new PlumpError('PLUMP_INPUT', `the job log ${file} is not a regular file`);
+      await log.#read(mode !== 'replace');
+      if (mode !== 'read') await log.#prepare();
+      return log;
+    } catch (error) {
+      await handle.close();
+      throw error instanceof PlumpError ? error : diskError(file, error);
+    }
+  }
+
+  /**
+   * Returns how the job ended in an earlier run, or undefined if it is not in the log.
+   * @throws PlumpError PLUMP_INPUT if that job had another command or block, as in the log of another batch
+   */
+  earlier(seq: number, command: string, inputBytes = 0): JobExit | undefined {
+    const packed = this.#earlier[seq];
+    if (packed === undefined) return undefined;
+    if (inputBytes > 0 && (this.#inputBytes[seq] ?? inputBytes) !== inputBytes)
+      throw new PlumpError('PLUMP_INPUT', `job ${seq} in ${this.#file} had a block of another size`, {
+        hint: 'resume with the same input and the same --block, or use another job log',
+      });
+    if (Math.floor(packed / 2 ** 16) === checksum(oneLine(command)))
+      return { signal: Math.floor(packed / 2 ** 8) % 2 ** 8, status: packed % 2 ** 8 };
+    throw new PlumpError('PLUMP_INPUT', `job ${seq} in ${this.#file} is not '${textOf(oneLine(command))}'`, {
+      hint: 'resume with the same command and the same arguments in the same order, or use another job log',
+    });
+  }
+
+  /** Whether the job has failed in this sweep itself, so that `--resume-failed` does not apply to it. */
+  isOwnFailure(seq: number): boolean {
+    return this.#ownFailures.has(seq);
+  }
+
+  /** The bytes of all whole lines. */
+  get size(): number {
+    return this.#size;
+  }
+
+  /** Calls must not overlap. @throws PlumpError PLUMP_DISK */
+  async append(entry: LogEntry): Promise<void> {
+    await this.#write(lineOf(entry)).catch((cause: unknown) => Promise.reject(diskError(this.#file, cause)));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#handle.close();
+  }
+
+  /** Checks the header, and with `entries` reads all whole lines. */
+  async #read(entries: boolean): Promise<void> {
+    let [rest, number] = ['', 0];
+    const chunk = Buffer.alloc(2 ** 16);
+    for (let at = 0; ; ) {
+      const { bytesRead } = await this.#handle.read(chunk, 0, chunk.length, at);
+      if (bytesRead === 0) break;
+      at += bytesRead;
+      const lines = (rest + chunk.toString('latin1', 0, bytesRead)).split('\n');
+      rest = lines.pop() ?? '';
+      for (const line of lines) {
+        if (++number === 1) this.#checkHeader(line);
+        else this.#readEntry(line, number, bytesRead < chunk.length && line === lines.at(-1));
+        if (!entries) return;
+      }
+    }
+    // A header that a power cut left incomplete counts as an empty log.
+    if (number === 0 && !HEADER.startsWith(rest.replace(/\0+$/, ''))) throw this.#notALog();
+  }
+
+  #checkHeader(line: string): void {
+    const version = new RegExp(`^(?:\xef\xbb\xbf)?${COLUMNS}(?: \\(v(\\d+)\\))?\r?$`).exec(line);
+    if (version === null) throw this.#notALog();
+    if ((version[1] ?? '1') !== '1')
+      throw new PlumpError(
+        'PLUMP_INPUT',
+        `the job log ${this.#file} has version ${version[1]}, which needs a newer PlumpOS`,
+      );
+    this.#size = line.length + 1;
+  }
+
+  #readEntry(line: string, number: number, isLast: boolean): void {
+    // After a power cut, a block that did not reach the disk reads as NUL bytes.
+    if (isLast && line.includes('\0')) return;
+    const isOwn = this.#size >= this.#ownFrom;
+    this.#size += line.length + 1;
+    if (line.trim() === '') return;
+    const [, seq, inputBytes, status, signal, command = ''] = ENTRY.exec(line) ?? [];
+    if (seq === undefined)
+      throw new PlumpError('PLUMP_INPUT', `${this.#file}:${number}: this is not a line of a job log`);
+    if (isOwn && hasFailed({ status: Number(status), signal: Number(signal) })) this.#ownFailures.add(Number(seq));
+    if (Number(inputBytes) > 0) this.#inputBytes[Number(seq)] = Number(inputBytes);
+    this.#earlier[Number(seq)] = checksum(command) * 2 ** 16 + Number(signal) * 2 ** 8 + (Number(status) & 0xff);
+  }
+
+  /** Cuts off what is not kept, and writes the header of a new log. */
+  async #prepare(): Promise<void> {
+    if (this.#earlier.length === 0) this.#size = 0;
+    await this.#handle.truncate(this.#size);
+    if (this.#size > 0) return;
+    await this.#write(HEADER);
+    await using directory = await open(path.dirname(this.#file), 'r');
+    await directory.sync();
+  }
+
+  async #write(line: string): Promise<void> {
+    const bytes = Buffer.from(`${line}\n`, 'latin1');
+    for (let done = 0; done < bytes.length; )
+      done += (await this.#handle.write(bytes, done, bytes.length - done, this.#size + done)).bytesWritten;
+    await this.#handle.datasync();
+    this.#size += bytes.length;
+  }
+
+  #notALog(): PlumpError {
+    return new PlumpError('PLUMP_INPUT', `${this.#file} exists and is not a job log`, { hint: 'choose another file' });
+  }
+}
+
+/** Returns a byte string without a line break. */
+export function lineOf(entry: LogEntry): string {
+  const { seq, host, startedAt, endedAt, inputBytes, outputBytes, status, signal, command } = entry;
+  const times = [startedAt, Math.max(0, endedAt - startedAt)].map((ms) => (ms / 1000).toFixed(3));
+  return [seq, host, ...times, inputBytes, outputBytes, status, signal, oneLine(command)].join('\t');
+}
+
+/** Editors remove white space at the end of a line, so it does not count. */
+function checksum(command: string): number {
+  return crc32(Buffer.from(command.replace(/[ \t]+$/, ''), 'latin1'));
+}
+
+function oneLine(command: string): string {
+  return command.replaceAll('\n', '\\n').replaceAll('\r', '\\r').replaceAll('\t', '\\t');
+}
+
+function diskError(file: string, cause: unknown): PlumpError {
+  return new PlumpError('PLUMP_DISK', `cannot use the job log ${file}: ${messageOf(cause)}`, { cause });
+}

@@ -1,0 +1,128 @@
+// Turns the command line of a batch into the sequence of its jobs.
+import { createReadStream, readFileSync } from 'node:fs';
+import type { Readable } from 'node:stream';
+import { bytesOf } from '../../../common/base/byte-text.ts';
+import { PlumpError } from '../../../common/base/errors.ts';
+import type { Io } from '../../../common/cli/verb.ts';
+import { ArgumentLists, type ListSource, splitCommandLine } from './argument-lists.ts';
+import type { BatchOptions } from './batch-options.ts';
+import { CommandTemplate } from './command-template.ts';
+import { hasFailed, type JobLog } from './job-log.ts';
+import { ListJobs } from './job-source.ts';
+import { type OptionValues, readOptionValues } from './option-values.ts';
+import type { Job, Plan } from './pending-jobs.ts';
+import { PipeBlocks } from './pipe-blocks.ts';
+import { fittingJobs, type Place } from './place.ts';
+
+export type Settings = Omit<BatchOptions, keyof OptionValues> & OptionValues;
+
+/** All that defines the jobs of a batch. A detached sweep stores it under these names. */
+export interface BatchRequest {
+  readonly options: BatchOptions;
+  /** Byte strings. */
+  readonly command: readonly string[];
+  readonly sources: readonly ListSource[];
+  /** A file to read in place of stdin. */
+  readonly stdinCopy?: string | undefined;
+  /** With -X, the number of jobs among which an earlier run has shared the last arguments. */
+  readonly spreadOver?: number | undefined;
+}
+
+export interface OpenBatch extends Disposable {
+  readonly settings: Settings;
+  readonly place: Place;
+  /** The names of the columns, with --header. */
+  readonly names: readonly string[] | undefined;
+  readonly spreadOver: number | undefined;
+  /** Returns the jobs, apart from those that the log lets the batch skip. */
+  planWith(log: JobLog | undefined): Plan;
+}
+
+/** Checks the options and the command, unless that depends on the header. @throws PlumpError PLUMP_USAGE */
+export function readRequest(options: BatchOptions, words: readonly string[], io: Io): BatchRequest {
+  const request = { options, ...splitCommandLine(asBytes(words), options['arg-file'].map(bytesOf)) };
+  const settings = settingsOf(request);
+  if (settings.pipe && request.sources.length > 0)
+    throw new PlumpError('PLUMP_USAGE', '--pipe reads stdin and takes no lists of arguments');
+  if (!hasNames(settings)) templateOf(request, settings, undefined, io);
+  return request;
+}
+
+export function settingsOf({ options }: BatchRequest): Settings {
+  return { ...options, ...readOptionValues(options) };
+}
+
+/** Opens the lists, and reads their headers. */
+export async function openBatch(request: BatchRequest, place: Place, io: Io): Promise<OpenBatch> {
+  const settings = settingsOf(request);
+  using cleanUp = new DisposableStack();
+  const input = cleanUp.use(openInput(request, settings, io));
+  io.signal.addEventListener('abort', () => input[Symbol.dispose](), { once: true });
+  const names = hasNames(settings) && input instanceof ArgumentLists ? await input.readHeaders() : undefined;
+  io.signal.throwIfAborted();
+  const template = templateOf(request, settings, names, io);
+  const spreadOver = settings.multiple
+    ? (request.spreadOver ?? settings.jobs?.(fittingJobs(place)) ?? fittingJobs(place, settings.cores))
+    : undefined;
+  const source =
+    input instanceof PipeBlocks ? input : new ListJobs(input, template, { rows: settings.rowsPerJob, spreadOver });
+  const planWith = (log: JobLog | undefined): Plan => ({
+    source,
+    template,
+    dropsArguments: settings.rowsPerJob === 0,
+    earlier({ seq, command, inputBytes }: Job) {
+      const exit = log?.earlier(seq, command, inputBytes);
+      const runsAgain = exit !== undefined && settings['resume-failed'] && hasFailed(exit) && !log?.isOwnFailure(seq);
+      return runsAgain ? undefined : exit;
+    },
+  });
+  const owned = cleanUp.move();
+  return { settings, place, names, spreadOver, planWith, [Symbol.dispose]: () => owned.dispose() };
+}
+
+/** Returns stdin, and tells a user at a terminal that the batch waits for her. */
+export function standardInput(io: Io): Readable {
+  if (process.stdin.isTTY) io.err('plumpos batch: reading lines from the terminal; Ctrl-D ends the list');
+  return process.stdin;
+}
+
+function hasNames({ header, pipe }: Settings): boolean {
+  return header !== undefined && !pipe;
+}
+
+function templateOf(
+  { command, sources }: BatchRequest,
+  settings: Settings,
+  names: readonly string[] | undefined,
+  io: Io,
+): CommandTemplate {
+  const { pipe, quote, multiple, rowsPerJob } = settings;
+  const hasColumns = settings.colsep !== undefined || settings.csv || settings.header !== undefined;
+  const width = names?.length ?? (hasColumns ? Number.POSITIVE_INFINITY : Math.max(1, sources.length));
+  const options = {
+    quote,
+    appends: !pipe,
+    replace: settings.replace === undefined ? undefined : bytesOf(settings.replace),
+    repeatsWords: multiple || settings['max-replace-args'] !== undefined,
+    names,
+    maxPosition: pipe ? 0 : multiple || rowsPerJob !== undefined ? Number.POSITIVE_INFINITY : width,
+  };
+  return new CommandTemplate(command, options, io.env);
+}
+
+function openInput({ sources, stdinCopy }: BatchRequest, settings: Settings, io: Io): ArgumentLists | PipeBlocks {
+  const { csv, trim, link, blockBytes, rowsPerJob } = settings;
+  const header = settings.header !== undefined;
+  const stdin = () => (stdinCopy === undefined ? standardInput(io) : createReadStream(stdinCopy));
+  if (settings.pipe) return new PipeBlocks(stdin(), { bytes: blockBytes, lines: rowsPerJob, header });
+  const colsep = settings.colsep === undefined ? undefined : bytesOf(settings.colsep);
+  return new ArgumentLists(sources, { delimiter: settings.null ? '\0' : '\n', colsep, csv, header, trim, link }, stdin);
+}
+
+/** Returns the last words of this process's command line as byte strings. Node.js has replaced what is not UTF-8. */
+function asBytes(words: readonly string[]): string[] {
+  if (!words.some((word) => word.includes('\ufffd'))) return words.map(bytesOf);
+  return readFileSync('/proc/self/cmdline', 'latin1')
+    .split('\0')
+    .slice(-words.length - 1, -1);
+}

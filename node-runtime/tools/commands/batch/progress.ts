@@ -1,0 +1,107 @@
+// Counts the finished jobs of a batch, draws its progress bar, applies --halt, and lists its failures.
+import { textOf } from '../../../common/base/byte-text.ts';
+import { withoutControls } from '../../../common/base/controls.ts';
+import { durationText } from '../../../common/base/duration.ts';
+import { EXIT } from '../../../common/base/errors.ts';
+import type { HaltRule } from './halt.ts';
+import { hasFailed, type JobExit, PLUMPOS_FAILED } from './job-log.ts';
+import type { Attempt } from './job-runner.ts';
+import type { Job } from './pending-jobs.ts';
+import { UsageSummary } from './usage-summary.ts';
+
+const BAR_WIDTH = 20;
+/** Further failures are only counted, so that memory stays bounded. */
+const MAX_LISTED = 100;
+const MAX_COMMAND = 200;
+
+export class Progress {
+  readonly usage = new UsageSummary();
+  readonly #halt: HaltRule | undefined;
+  /** The jobs of this run that count for --halt, and the one that reached its limit. */
+  #counted = 0;
+  #haltedAt: number | undefined;
+  #done = 0;
+  #failed = 0;
+  /** The skipped jobs that PlumpOS has failed, and not their programs. */
+  #skippedLost = 0;
+  /** The finished jobs that ran in this run, on which the estimate is based. */
+  #ran = 0;
+  readonly #failures: { readonly seq: number; readonly line: string }[] = [];
+
+  constructor(halt: HaltRule | undefined) {
+    this.#halt = halt;
+  }
+
+  /** Counts a job whose result is in the job log. */
+  skipped(job: Job, exit: JobExit): void {
+    if (exit.status === PLUMPOS_FAILED) this.#skippedLost++;
+    this.#add(job, exit, ' in an earlier run');
+  }
+
+  /** Counts a job that ran. Returns how the batch must halt, if this job reaches the limit of --halt. */
+  finished(job: Job, attempt: Attempt, total: number | undefined): HaltRule['when'] | undefined {
+    const halt = this.#halt;
+    this.#ran++;
+    if (attempt.totals !== undefined) this.usage.add(attempt.totals);
+    this.#add(job, attempt, noteOn(attempt));
+    if (halt === undefined || halt.counts === (hasFailed(attempt) ? 'success' : 'fail')) return undefined;
+    if (++this.#counted < halt.limit(total) || this.#haltedAt !== undefined) return undefined;
+    this.#haltedAt = job.seq;
+    return halt.when;
+  }
+
+  get counts(): { readonly done: number; readonly failed: number } {
+    return { done: this.#done, failed: this.#failed };
+  }
+
+  /** Assumes that the remaining jobs finish at the average rate so far. Returns undefined before the first has. */
+  remainingMs(total: number, elapsedMs: number): number | undefined {
+    return this.#ran === 0 ? undefined : ((total - this.#done) * elapsedMs) / this.#ran;
+  }
+
+  bar(total: number | undefined, elapsedMs: number): string {
+    const failed = this.#failed > 0 ? `, ${this.#failed} failed` : '';
+    if (total === undefined || total === 0) return `${this.#done} done${failed}`;
+    const filled = '#'.repeat(Math.floor((BAR_WIDTH * this.#done) / total)).padEnd(BAR_WIDTH, '.');
+    const remainingMs = this.remainingMs(total, elapsedMs);
+    const eta = remainingMs === undefined ? '?' : durationText(remainingMs / 1000);
+    return `[${filled}] ${this.#done}/${total}${failed}, ETA ${eta}`;
+  }
+
+  /** Returns the lines that report a halt and list the failures. */
+  summary(): string[] {
+    const halted = this.#haltedAt === undefined ? [] : [`plumpos batch: halted after job ${this.#haltedAt}`];
+    if (this.#failed === 0) return halted;
+    const more = this.#failed - this.#failures.length;
+    return [
+      ...halted,
+      `plumpos batch: ${this.#failed} of ${this.#done} jobs failed:`,
+      ...this.#failures.toSorted((a, b) => a.seq - b.seq).map(({ line }) => line),
+      ...(more > 0 ? [`  and ${more} more; --joblog records all that have run`] : []),
+      ...(this.#skippedLost > 0 ? [lostAdvice(this.#skippedLost)] : []),
+    ];
+  }
+
+  get exitStatus(): number {
+    if (this.#failed === 0 || (this.#haltedAt !== undefined && this.#halt?.counts === 'success')) return EXIT.done;
+    return this.#failed === this.#done ? EXIT.failed : EXIT.partly;
+  }
+
+  #add({ seq, command }: Job, exit: JobExit, note: string): void {
+    this.#done++;
+    if (!hasFailed(exit) || ++this.#failed > MAX_LISTED) return;
+    const how = exit.signal === 0 ? `status ${exit.status}` : `signal ${exit.signal}`;
+    const shown = withoutControls(textOf(command)).slice(0, MAX_COMMAND);
+    this.#failures.push({ seq, line: `  job ${seq}, ${how}${note}: ${shown}` });
+  }
+}
+
+function noteOn({ timedOut, started, isOutOfMemory, host }: Attempt): string {
+  if (isOutOfMemory === true) return `, out of memory on ${host}`;
+  return timedOut ? ' after the timeout' : started ? '' : ' before its start';
+}
+
+function lostAdvice(count: number): string {
+  const jobs = count === 1 ? '1 skipped job has' : `${count} skipped jobs have`;
+  return `plumpos batch: ${jobs} status ${PLUMPOS_FAILED} (lost or never started); --resume-failed runs all failed jobs again`;
+}

@@ -1,0 +1,38 @@
+// Runs sbatch, squeue, scancel or sacct, and reports its errors as Slurm does.
+import { withoutControls } from '../../../common/base/controls.ts';
+import { EXIT, messageOf, PlumpError } from '../../../common/base/errors.ts';
+import { VERSION } from '../../../common/base/version.ts';
+import { optionLines } from '../../../common/cli/help.ts';
+import { processIo } from '../../../common/cli/process-io.ts';
+import type { SLURM_COMMANDS } from '../../../common/model/submission.ts';
+import { getopt } from './getopt.ts';
+import { sacct } from './sacct.ts';
+import { sbatch } from './sbatch.ts';
+import { scancel } from './scancel.ts';
+import { squeue } from './squeue.ts';
+
+const COMMANDS = { sbatch, squeue, scancel, sacct };
+/** The release of Slurm whose manual pages these commands follow. Workflow tools read it from --version. */
+const SLURM_VERSION = '24.11.0';
+const COMMON_OPTIONS = {
+  help: { type: 'flag', help: 'show this help' },
+  version: { type: 'flag', short: 'V', help: 'show the version' },
+} as const;
+
+export async function runSlurmCommand(name: (typeof SLURM_COMMANDS)[number], args: readonly string[]): Promise<number> {
+  const [io, command] = [processIo(), COMMANDS[name]];
+  const table = { ...command.options, ...COMMON_OPTIONS };
+  try {
+    const parsed = getopt(table, args, command.stopAtWord);
+    if (parsed.given.help !== undefined)
+      io.out(`${[`Usage: ${name} [OPTIONS] ${command.words}`.trimEnd(), '', ...optionLines(table)].join('\n')}\n`);
+    else if (parsed.given.version !== undefined)
+      io.out(`slurm ${SLURM_VERSION} (the commands of PlumpOS ${VERSION})\n`);
+    else return await command.run(parsed, io);
+    return EXIT.done;
+  } catch (error) {
+    const hint = error instanceof PlumpError && error.hint !== undefined ? `; ${error.hint}` : '';
+    io.err(`${name}: error: ${withoutControls(messageOf(error))}${hint}`);
+    return EXIT.failed;
+  }
+}

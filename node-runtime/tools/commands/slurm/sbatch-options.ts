@@ -1,0 +1,153 @@
+// The options of sbatch, and their three sources: the command line, SBATCH_* variables and #SBATCH lines.
+import { messageOf } from '../../../common/base/errors.ts';
+import type { OptionTable } from '../../../common/cli/options.ts';
+import type { Io } from '../../../common/cli/verb.ts';
+import { type Given, getopt, usage } from './getopt.ts';
+
+const ignored = { type: 'string', help: 'ignored with a notice' } as const;
+const noGpu = { type: 'string', help: 'refused, because jobs have no GPU' } as const;
+
+/** They only name something of a site, or tune its scheduler. */
+export const IGNORED_OPTIONS = {
+  partition: { ...ignored, short: 'p' },
+  account: { ...ignored, short: 'A' },
+  qos: { ...ignored, short: 'q' },
+  clusters: { ...ignored, short: 'M' },
+  reservation: ignored,
+  wckey: ignored,
+  comment: ignored,
+  'mail-type': ignored,
+  'mail-user': ignored,
+  constraint: { ...ignored, short: 'C' },
+  hint: ignored,
+  'threads-per-core': ignored,
+  'ntasks-per-core': ignored,
+  tmp: ignored,
+  nice: { ...ignored, implied: '' },
+  'no-kill': { ...ignored, implied: '' },
+  'get-user-env': { ...ignored, implied: '' },
+} as const;
+
+export const GPU_OPTIONS = {
+  gres: noGpu,
+  gpus: { ...noGpu, short: 'G' },
+  'gpus-per-node': noGpu,
+  'gpus-per-task': noGpu,
+  'gpus-per-socket': noGpu,
+  'cpus-per-gpu': noGpu,
+  'mem-per-gpu': noGpu,
+} as const;
+
+export const SBATCH_OPTIONS = {
+  'job-name': { type: 'string', short: 'J', value: 'NAME', help: "the job's name (default: that of the script)" },
+  output: { type: 'string', short: 'o', value: 'PATTERN', help: 'the file for stdout, with %j, %A, %a, %x and %u' },
+  error: { type: 'string', short: 'e', value: 'PATTERN', help: 'the file for stderr (default: that for stdout)' },
+  input: { type: 'string', short: 'i', value: 'PATTERN', help: 'the file for stdin' },
+  'open-mode': { type: 'string', value: 'append|truncate', help: 'how to open the output files (default: truncate)' },
+  chdir: { type: 'string', short: 'D', value: 'DIR', help: 'the working directory' },
+  'cpus-per-task': {
+    type: 'string',
+    short: 'c',
+    value: 'N',
+    help: 'reserve this many CPUs for each task (default: 1)',
+  },
+  ntasks: { type: 'string', short: 'n', value: 'N', help: 'reserve the CPUs of this many tasks, on one PC' },
+  'ntasks-per-node': { type: 'string', value: 'N', help: 'the same as --ntasks' },
+  nodes: { type: 'string', short: 'N', value: '1', help: 'a job has one PC' },
+  exclusive: { type: 'string', value: 'WHO', implied: '', help: 'reserve all CPUs of a PC' },
+  mem: { type: 'string', value: 'SIZE', help: 'reserve this much memory, in MB or with K, M, G or T' },
+  'mem-per-cpu': { type: 'string', value: 'SIZE', help: 'the same for each CPU' },
+  time: { type: 'string', short: 't', value: 'TIME', help: 'the time limit, as MM, HH:MM:SS or D-HH' },
+  signal: { type: 'string', value: 'B:SIGNAL[@SECONDS]', help: 'signal the script before its time limit' },
+  array: { type: 'string', short: 'a', value: 'INDEXES[%N]', help: 'run one job for each index, at most N at a time' },
+  dependency: {
+    type: 'string',
+    short: 'd',
+    value: 'TYPE:ID…',
+    help: 'wait for other jobs: afterok, afterany or afternotok',
+  },
+  'kill-on-invalid-dep': { type: 'string', value: 'yes|no', help: 'cancel the job if its dependency fails' },
+  nodelist: { type: 'string', short: 'w', value: 'NODE', help: 'use only this member' },
+  exclude: { type: 'string', short: 'x', value: 'NODE,…', help: 'exclude these members' },
+  export: { type: 'string', value: 'ALL|NONE|NAME[=VALUE],…', help: 'the variables that the job gets (default: ALL)' },
+  requeue: { type: 'flag', help: 'start the job again if its host or this PC goes down' },
+  'no-requeue': { type: 'flag', help: 'let the job fail in that case (the default)' },
+  wrap: { type: 'string', value: 'COMMAND', help: 'run this shell command in place of a script' },
+  parsable: { type: 'flag', help: "print only the job's id" },
+  quiet: { type: 'flag', short: 'Q', help: 'print only errors' },
+  wait: { type: 'flag', short: 'W', help: "wait for the job's end, and exit with its status" },
+  ...IGNORED_OPTIONS,
+  ...GPU_OPTIONS,
+} as const satisfies OptionTable;
+
+export type SbatchOptions = Given<typeof SBATCH_OPTIONS>;
+
+/** The variables whose names do not follow from those of their options. */
+const VARIABLES: Readonly<Record<string, string>> = {
+  array: 'SBATCH_ARRAY_INX',
+  mem: 'SBATCH_MEM_PER_NODE',
+  time: 'SBATCH_TIMELIMIT',
+};
+const REGULAR_VARIABLES =
+  `job-name output error input open-mode mem-per-cpu signal export exclusive requeue no-requeue wait
+  partition account qos clusters reservation wckey gres gpus gpus-per-node gpus-per-task`.split(/\s+/);
+
+/** Of two options that exclude each other, the later or stronger one counts. */
+const RIVALS: Readonly<Record<string, string>> = {
+  mem: 'mem-per-cpu',
+  'mem-per-cpu': 'mem',
+  requeue: 'no-requeue',
+  'no-requeue': 'requeue',
+};
+
+/** The command line overrides the environment, which overrides the script. */
+export function mergeOptions(script: string, env: Io['env'], commandLine: SbatchOptions): SbatchOptions {
+  const merged: Record<string, string> = {};
+  for (const [name, value] of [...directivesOf(script), fromEnvironment(env), commandLine].flatMap(
+    Object.entries<string>,
+  )) {
+    delete merged[RIVALS[name] ?? ''];
+    merged[name] = value;
+  }
+  return merged;
+}
+
+function fromEnvironment(env: Io['env']): SbatchOptions {
+  const table: OptionTable = SBATCH_OPTIONS;
+  const entries = [...Object.keys(VARIABLES), ...REGULAR_VARIABLES].flatMap((name) => {
+    const value = env[VARIABLES[name] ?? `SBATCH_${name.toUpperCase().replaceAll('-', '_')}`];
+    const isFlag = table[name]?.type === 'flag';
+    const isSet = value !== undefined && (isFlag ? /^(?:|yes|0*[1-9]\d*)$/i.test(value) : value !== '');
+    return isSet ? [[name, isFlag ? '' : value]] : [];
+  });
+  return Object.fromEntries(entries) as SbatchOptions;
+}
+
+/** The directives end at the first line that is neither a comment nor blank. */
+function directivesOf(script: string): SbatchOptions[] {
+  const lines = script.split('\n');
+  const end = lines.findIndex((line) => !/^\s*(?:#|$)/.test(line));
+  return lines.slice(0, end < 0 ? undefined : end).flatMap((line, index) => {
+    if (!/^#SBATCH(?:\s|$)/.test(line)) return [];
+    try {
+      const { given, words } = getopt(SBATCH_OPTIONS, wordsOf(line.slice('#SBATCH'.length)));
+      if (words.length > 0) throw usage(`Invalid directive found in batch script: ${words[0]}`);
+      return given;
+    } catch (error) {
+      throw usage(`line ${index + 1} of the script: ${messageOf(error)}`);
+    }
+  });
+}
+
+/** Quotes and backslashes work as in a shell, nothing is expanded, and # starts a comment. */
+function wordsOf(line: string): string[] {
+  const word = /\s*((?:[^\s"'\\#]|\\.|"[^"]*"|'[^']*')+)/y;
+  const words: string[] = [];
+  let end = 0;
+  for (let match = word.exec(line); match !== null; match = word.exec(line)) {
+    words.push((match[1] ?? '').replace(/\\(.)|"([^"]*)"|'([^']*)'/g, '$1$2$3'));
+    end = word.lastIndex;
+  }
+  if (!/^\s*(?:#|$)/.test(line.slice(end))) throw usage('a quote is not closed');
+  return words;
+}

@@ -1,0 +1,17 @@
+// The description of one of Slurm's commands.
+import type { OptionTable } from '../../../common/cli/options.ts';
+import type { Io } from '../../../common/cli/verb.ts';
+import type { Arguments } from './getopt.ts';
+
+export interface SlurmCommand<T extends OptionTable = OptionTable> {
+  /** The synopsis of the arguments. */
+  readonly words: string;
+  readonly options: T;
+  readonly stopAtWord?: boolean;
+  /** Returns the exit status. */
+  run(args: Arguments<T>, io: Io): Promise<number>;
+}
+
+export function defineSlurmCommand<const T extends OptionTable>(command: SlurmCommand<T>): SlurmCommand {
+  return command as unknown as SlurmCommand;
+}

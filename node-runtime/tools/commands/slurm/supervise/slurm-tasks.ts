@@ -1,0 +1,133 @@
+// The supervisor's part for Slurm jobs. It hands those that may start to `plumpos run`, whose queue does the scheduling.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { systemClock } from '../../../../common/base/clock.ts';
+import { messageOf } from '../../../../common/base/errors.ts';
+import { groupCommit } from '../../../../common/base/group-commit.ts';
+import { retryUntil } from '../../../../common/base/poll-until.ts';
+import type { Store } from '../../../client/store/store.ts';
+import { flushDisks } from '../../batch/flush-disks.ts';
+import { fittingJobs, type Place } from '../../batch/place.ts';
+import { awaitsMembers } from '../../sweeps/surroundings.ts';
+import { outcomeOf } from '../dependency.ts';
+import { cancelTasks, type Job, type JobLaunch, readJobs, readTasks, type Task, type TaskRow } from '../tasks.ts';
+import { removeAllScripts } from './task-files.ts';
+import { recordResult, recordStart, recoverTasks } from './task-records.ts';
+import { type Result, TaskRun } from './task-run.ts';
+
+const RETRY_DELAY_MS = 5000;
+/** Jobs with other needs than those ahead of them may add this many waiting deputies. */
+const MAX_FURTHER_WAITING = 64;
+
+const needsOf = ({ definition }: Job): string => definition.runOptions.join(' ');
+
+export class SlurmTasks {
+  readonly #store: Store;
+  readonly #place: Place;
+  /** By task id. A task stays here until its result is on record. */
+  readonly #runs = new Map<number, TaskRun>();
+  readonly #record = groupCommit<{ task: Task; result: Result }>((ends) => this.#commit(ends));
+  /** The store's version at the last pass, or undefined if this process has changed something since. */
+  #version: number | undefined;
+
+  constructor(store: Store, place: Place) {
+    this.#store = store;
+    this.#place = place;
+    recoverTasks(store);
+    removeAllScripts();
+  }
+
+  /** A job whose dependency is not met is no work, because only another job or a command can change that. */
+  hasWork(): boolean {
+    if (this.#runs.size > 0) return true;
+    return this.#openJobs().some(({ definition }) => {
+      const outcome = outcomeOf(this.#store, definition.dependency);
+      return outcome === 'met' || (outcome === 'never' && definition.cancelsIfBlocked);
+    });
+  }
+
+  check(): void {
+    for (const run of this.#runs.values()) run.checkTimeLimit();
+    const { version } = this.#store;
+    if (version === this.#version) return;
+    const isCancelled = "SELECT 1 FROM tasks WHERE id = ? AND state IN ('CANCELLED', 'COMPLETING')";
+    for (const [id, run] of this.#runs) if (this.#store.all(isCancelled, id).length > 0) run.cancel();
+    const hasCancelled = this.#submitReady();
+    this.#version = hasCancelled ? undefined : version;
+  }
+
+  /**
+   * Keeps one deputy waiting for each CPU, in the order of submission. Each set of needs counts separately, so that an
+   * array for one member does not hold up jobs that fit elsewhere. Returns whether it has cancelled a job.
+   */
+  #submitReady(): boolean {
+    const store = this.#store;
+    const window = fittingJobs(this.#place) + 1;
+    const waiting = [...this.#runs.values()].flatMap(({ hasStarted, task }) => (hasStarted ? [] : needsOf(task)));
+    for (const job of this.#openJobs()) {
+      const needs = needsOf(job);
+      const alike = waiting.filter((other) => other === needs).length;
+      const room = Math.min(window - alike, window + MAX_FURTHER_WAITING - waiting.length);
+      if (room <= 0) continue;
+      const outcome = outcomeOf(store, job.definition.dependency);
+      if (outcome === 'never' && job.definition.cancelsIfBlocked) {
+        store.transaction(() => cancelTasks(store, readTasks(store, 'number = ?', job.number)));
+        return true;
+      }
+      if (outcome === 'met') waiting.push(...Array.from({ length: this.#submitTasksOf(job, room) }, () => needs));
+    }
+    return false;
+  }
+
+  /** Returns the number of tasks that it has submitted. */
+  #submitTasksOf(job: Job, room: number): number {
+    const active = [...this.#runs.values()].filter(({ task }) => task.number === job.number).length;
+    const count = Math.min(room, (job.definition.maxRunning ?? Infinity) - active);
+    if (count <= 0) return 0;
+    const sql = "SELECT * FROM tasks WHERE number = ? AND state = 'PENDING' ORDER BY id LIMIT ?";
+    const rows = this.#store.all<TaskRow>(sql, job.number, count + active).filter(({ id }) => !this.#runs.has(id));
+    const launch = rows.length > 0 ? this.#store.launchOf<JobLaunch>(job.number) : undefined;
+    if (launch === undefined) return 0;
+    for (const row of rows.slice(0, count)) void this.#run({ ...job, ...row }, launch);
+    return Math.min(count, rows.length);
+  }
+
+  #openJobs(): Job[] {
+    return readJobs(this.#store, 'number IN (SELECT number FROM launches)');
+  }
+
+  async #run(task: Task, launch: JobLaunch): Promise<void> {
+    const needs = needsOf(task);
+    const previous = [...this.#runs.values()].findLast((other) => needsOf(other.task) === needs);
+    const run = new TaskRun(task, launch, this.#place, (pid) => this.#recordStart(task, pid), previous);
+    this.#runs.set(task.id, run);
+    let result = await run.result;
+    if (result.wasRefused === true && awaitsMembers(task.submitted)) result = { state: 'PENDING' };
+    await this.#record({ task, result });
+    if (result.state === 'PENDING' && !run.isCancelled) await sleep(RETRY_DELAY_MS);
+    this.#runs.delete(task.id);
+    this.#version = undefined;
+  }
+
+  #recordStart(task: Task, pid: number): boolean {
+    this.#version = undefined;
+    try {
+      return recordStart(this.#store, task, pid);
+    } catch {
+      // The disk is full. The job does not start, and is submitted again.
+      return false;
+    }
+  }
+
+  /** A job counts as completed only when its files are on the disk, because other jobs and tools rely on that. */
+  async #commit(ends: readonly { task: Task; result: Result }[]): Promise<void> {
+    const directories = ends.map(({ task }) => task.definition.directory);
+    const problem = await flushDisks(directories).then(() => undefined, messageOf);
+    const checked = (result: Result): Result =>
+      problem === undefined || result.state !== 'COMPLETED' ? result : { ...result, state: 'FAILED', reason: problem };
+    const write = async () =>
+      this.#store.transaction(() => {
+        for (const { task, result } of ends) recordResult(this.#store, task, checked(result));
+      });
+    await retryUntil(write, () => true, { clock: systemClock(), intervalMs: RETRY_DELAY_MS });
+  }
+}

@@ -1,0 +1,115 @@
+// The files of one Slurm job: the copy of its script, and its stdin, stdout and stderr.
+import {
+  closeSync,
+  constants,
+  fstatSync,
+  ftruncateSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { PATHS } from '../../../../common/model/paths.ts';
+import type { JobLaunch, Task } from '../tasks.ts';
+
+const { O_APPEND, O_CREAT, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
+/** In append mode the deputy writes the file at home, so the output appears at once, and jobs can share a file. */
+const OUTPUT_FLAGS = O_WRONLY | O_CREAT | O_APPEND | O_NONBLOCK;
+/** The value of %a outside an array, as in Slurm. */
+const NO_INDEX = 4_294_967_294;
+const MAX_PADDING = 10;
+
+/** Hosts can reach this directory, unlike the store, so a script stays only while its job needs it. */
+function scriptDirectory(): string {
+  return path.join(PATHS.spool, `${process.getuid?.()}`);
+}
+
+export function removeAllScripts(): void {
+  for (const name of readdirSync(scriptDirectory())) rmSync(path.join(scriptDirectory(), name), { recursive: true });
+}
+
+export class TaskFiles implements Disposable {
+  readonly script: string;
+  readonly stdio: readonly [stdin: number, stdout: number, stderr: number];
+  readonly #owned: DisposableStack;
+  /** The path of each open file by its descriptor. */
+  readonly #paths = new Map<number, string>();
+
+  constructor(task: Task, launch: JobLaunch) {
+    using cleanUp = new DisposableStack();
+    const { directory } = task.definition;
+    // Otherwise the directories of the output would be created on the mount point of a missing disk.
+    if (!statSync(directory).isDirectory()) throw new Error(`${directory} is not a directory`);
+    const open = (pattern: string, flags: number) => {
+      const file = path.resolve(directory, fileName(pattern, task));
+      if (flags === OUTPUT_FLAGS) mkdirSync(path.dirname(file), { recursive: true });
+      const fd = cleanUp.adopt(openSync(file, flags), closeSync);
+      this.#paths.set(fd, file);
+      return fd;
+    };
+    const [output, error] = [open(launch.output, OUTPUT_FLAGS), open(launch.error, OUTPUT_FLAGS)];
+    this.stdio = [open(launch.input, O_RDONLY | O_NONBLOCK), output, error];
+    this.script = path.join(scriptDirectory(), `job${task.id}`);
+    cleanUp.defer(() => rmSync(this.script, { force: true }));
+    writeFileSync(this.script, launch.script, { encoding: 'latin1', mode: 0o700 });
+    this.#owned = cleanUp.move();
+  }
+
+  /** Whether the paths still lead to the open files. One may be renamed or deleted while the job waits. */
+  areCurrent(): boolean {
+    try {
+      return [...this.#paths].every(([fd, file]) => {
+        const [open, named] = [fstatSync(fd, { bigint: true }), statSync(file, { bigint: true })];
+        return open.dev === named.dev && open.ino === named.ino;
+      });
+    } catch {
+      return false;
+    }
+  }
+
+  truncateOutput(): void {
+    for (const fd of this.stdio.slice(1)) if (fstatSync(fd).isFile()) ftruncateSync(fd);
+  }
+
+  /** Adds a line to the job's stderr, if that is possible. */
+  note(text: string): void {
+    try {
+      writeSync(this.stdio[2], `plumpos: ${text}\n`);
+    } catch {
+      // The job's state has the result too.
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#owned.dispose();
+  }
+}
+
+/** Replaces the symbols of Slurm's "filename pattern". A backslash turns all of them off. */
+export function fileName(pattern: string, { id, number, arrayIndex, definition }: Task): string {
+  if (pattern.includes('\\')) return pattern.replaceAll('\\', '');
+  const index = arrayIndex ?? NO_INDEX;
+  const values: Readonly<Record<string, string | number>> = {
+    '%': '%',
+    A: number,
+    a: index,
+    b: index % 10,
+    J: id,
+    j: id,
+    n: 0,
+    t: 0,
+    s: 'batch',
+    N: os.hostname().replace(/\..*/, ''),
+    u: definition.user,
+    x: definition.name,
+  };
+  return pattern.replace(/%(\d*)(.)/g, (all, digits: string, letter: string) => {
+    const value = values[letter] ?? all;
+    return typeof value === 'number' ? `${value}`.padStart(Math.min(MAX_PADDING, Number(digits)), '0') : value;
+  });
+}

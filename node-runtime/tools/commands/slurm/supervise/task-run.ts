@@ -1,0 +1,136 @@
+// One try at a Slurm job, from the start of its deputy to its result.
+import os from 'node:os';
+import { messageOf } from '../../../../common/base/errors.ts';
+import type { JobView } from '../../../../common/model/job.ts';
+import { Deputy } from '../../batch/deputy.ts';
+import { type FinalView, finalView, wasRefused } from '../../batch/final-view.ts';
+import { hasFailed, PLUMPOS_FAILED } from '../../batch/job-log.ts';
+import type { Place } from '../../batch/place.ts';
+import { taskVariables } from '../job-variables.ts';
+import { idText, type JobLaunch, type State, type Task, type TaskRow } from '../tasks.ts';
+import { TaskFiles } from './task-files.ts';
+
+/** The time between SIGTERM and SIGKILL, which is Slurm's default KillWait. */
+const KILL_WAIT_MS = 30_000;
+/** A deputy that hangs before home's queue, as on a dead mount, holds up the next job for this long. */
+const MAX_ENTRY_MS = 30_000;
+
+export interface Result
+  extends Partial<Pick<TaskRow, 'status' | 'signal' | 'host' | 'cpuMs' | 'peakBytes' | 'reason'>> {
+  /** PENDING if the job has not started and is to be submitted again. */
+  readonly state: State;
+  /** The program has certainly not run. */
+  readonly wasRefused?: boolean;
+  /** Its host or its home has gone down, so --requeue applies. */
+  readonly isLost?: boolean;
+}
+
+export const HOME_DOWN: Result = { state: 'FAILED', status: PLUMPOS_FAILED, reason: 'NodeDown', isLost: true };
+
+type Exit = Awaited<Deputy['exit']>;
+
+export class TaskRun {
+  readonly task: Task;
+  readonly result: Promise<Result>;
+  /** Resolves when the job has its place in home's queue, will never get one, or has taken too long. */
+  readonly entered: Promise<unknown>;
+  readonly #launch: JobLaunch;
+  readonly #entered = Promise.withResolvers<void>();
+  #deputy: Deputy | undefined;
+  #files: TaskFiles | undefined;
+  /** On the monotonic clock. */
+  #startedAt: number | undefined;
+  #hasWarned = false;
+  #hasExited = false;
+  #endedAs: 'CANCELLED' | 'TIMEOUT' | undefined;
+
+  /**
+   * @param recordStart commits the start with the deputy's PID, and returns false if the job must not start
+   * @param previous the run that must enter home's queue first. Deputies that start together reach it in any order.
+   */
+  constructor(task: Task, launch: JobLaunch, place: Place, recordStart: (pid: number) => boolean, previous?: TaskRun) {
+    this.task = task;
+    this.#launch = launch;
+    this.result = this.#run(place, recordStart, previous?.entered).catch((error: unknown): Result => {
+      const reason = `JobLaunchFailure: ${messageOf(error)}`;
+      return { state: 'FAILED', status: PLUMPOS_FAILED, reason, wasRefused: this.#startedAt === undefined };
+    });
+    this.entered = Promise.race([this.#entered.promise, this.result]);
+  }
+
+  get hasStarted(): boolean {
+    return this.#startedAt !== undefined;
+  }
+
+  get isCancelled(): boolean {
+    return this.#endedAs === 'CANCELLED';
+  }
+
+  cancel(): void {
+    this.#end('CANCELLED');
+  }
+
+  checkTimeLimit(): void {
+    const [{ minutes }, { warning }] = [this.task.definition, this.#launch];
+    if (minutes === undefined || this.#startedAt === undefined) return;
+    const leftMs = this.#startedAt + 60_000 * minutes - performance.now();
+    if (leftMs <= 0) return this.#end('TIMEOUT');
+    if (warning === undefined || this.#hasWarned || leftMs > 1000 * warning.seconds) return;
+    this.#hasWarned = true;
+    this.#deputy?.signal(warning.signal, false);
+  }
+
+  #end(state: 'CANCELLED' | 'TIMEOUT'): void {
+    if (this.#endedAs !== undefined || this.#hasExited) return;
+    this.#endedAs = state;
+    if (this.#startedAt === undefined) return this.#deputy?.signal('SIGKILL');
+    this.#files?.note(`*** JOB ${idText(this.task)} CANCELLED${state === 'TIMEOUT' ? ' DUE TO TIME LIMIT' : ''} ***`);
+    this.#deputy?.terminate(true, KILL_WAIT_MS);
+  }
+
+  async #run(place: Place, recordStart: (pid: number) => boolean, turn?: Promise<unknown>): Promise<Result> {
+    await turn;
+    if (this.#endedAs !== undefined) return { state: 'PENDING' };
+    const [task, { args, appends, umask }] = [this.task, this.#launch];
+    const { directory, runOptions } = task.definition;
+    // Nothing else runs between this call and the start of the deputy, which inherits the mask.
+    process.umask(umask);
+    using files = (this.#files = new TaskFiles(task, this.#launch));
+    const confirm = () => {
+      if (this.#endedAs !== undefined || !files.areCurrent() || !recordStart(deputy.pid)) return false;
+      this.#startedAt = performance.now();
+      if (!appends) files.truncateOutput();
+      return true;
+    };
+    const env = { ...this.#launch.env, ...taskVariables(task), PWD: directory, PLUMPOS_PARENT: `${process.pid}` };
+    const options = { place, cwd: directory, signalsGroup: true, confirm, onEntered: this.#entered.resolve };
+    const deputy = (this.#deputy = new Deputy([...runOptions, '--', files.script, ...args], env, files.stdio, options));
+    const entryTimer = setTimeout(this.#entered.resolve, MAX_ENTRY_MS);
+    const exit = await deputy.exit.finally(() => clearTimeout(entryTimer));
+    this.#hasExited = true;
+    for (const warning of exit.warnings) files.note(`warning: ${warning}`);
+    const view = await finalView(place, deputy.pid, () => false);
+    // As in Slurm, the processes that the script leaves behind end with it.
+    if (typeof view === 'object' && view.state !== 'ended')
+      await place.jobs?.signal(deputy.pid, os.constants.signals.SIGKILL).catch(() => {});
+    return this.#resultOf(exit, view);
+  }
+
+  #resultOf(exit: Exit, view: FinalView): Result {
+    const { status, signal, totals, isHomeGone } = exit;
+    if (this.#startedAt === undefined && (isHomeGone || signal !== 0)) return { state: 'PENDING' };
+    if (this.#startedAt === undefined || wasRefused(exit, view))
+      return { state: 'FAILED', status, reason: 'JobLaunchFailure', wasRefused: true };
+    const job: Partial<JobView> = typeof view === 'object' ? view : {};
+    const usage = { cpuMs: totals?.cpuMs ?? job.cpuMs ?? null, peakBytes: totals?.peakBytes ?? job.peakBytes ?? null };
+    const facts = { status, signal, host: job.host ?? null, ...usage };
+    if (this.#endedAs !== undefined)
+      return { ...facts, state: this.#endedAs, reason: this.#endedAs === 'TIMEOUT' ? 'TimeLimit' : null };
+    if (isHomeGone) return { ...facts, ...HOME_DOWN };
+    if (job.cause === 'memory') return { ...facts, state: 'OUT_OF_MEMORY', reason: 'OutOfMemory' };
+    if (!hasFailed(exit)) return { ...facts, state: 'COMPLETED' };
+    if (job.cause === 'lost' && status === PLUMPOS_FAILED)
+      return { ...facts, state: 'NODE_FAIL', reason: 'NodeDown', isLost: true };
+    return { ...facts, state: 'FAILED', reason: signal === 0 ? 'NonZeroExitCode' : 'RaisedSignal' };
+  }
+}

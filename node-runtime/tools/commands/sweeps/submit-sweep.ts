@@ -1,0 +1,137 @@
+// `plumpos batch --detach`: copies the lists, checks every job, and hands the sweep to the user's supervisor.
+import { createWriteStream, existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import type { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { textOf } from '../../../common/base/byte-text.ts';
+import { EXIT, messageOf, PlumpError } from '../../../common/base/errors.ts';
+import { writeError } from '../../../common/base/write-error.ts';
+import type { Io } from '../../../common/cli/verb.ts';
+import { agentClient } from '../../client/agent-client.ts';
+import { flushFile, ownDirectory, Store } from '../../client/store/store.ts';
+import { OUTPUT_FILES, type SweepMark, sweepDirectory } from '../../client/store/sweep-rows.ts';
+import { tryLock } from '../../../system/linux/file-lock.ts';
+import { type ListSource, openList, STDIN } from '../batch/argument-lists.ts';
+import type { BatchOptions } from '../batch/batch-options.ts';
+import { JobLog } from '../batch/job-log.ts';
+import { type BatchRequest, openBatch, readRequest, settingsOf, standardInput } from '../batch/open-batch.ts';
+import { pendingJobs } from '../batch/pending-jobs.ts';
+import { clusterPlace, type Place } from '../batch/place.ts';
+import { checkIsText, ownSurroundings, type Surroundings } from './surroundings.ts';
+
+/** The row of a sweep in the table `launches`. */
+export interface SweepLaunch extends Surroundings {
+  readonly request: BatchRequest;
+  /** The size of the job log at the submission. */
+  readonly logBytes: number;
+}
+
+/** A directory without a sweep is left over from an interrupted submission, unless it is newer than this or locked. */
+const LEFTOVER_AGE_MS = 60_000;
+
+export async function submitSweep(options: BatchOptions, words: readonly string[], io: Io): Promise<number> {
+  const given = readRequest(options, words, io);
+  checkIsText([process.cwd(), options['on-end'] ?? '']);
+  ownDirectory();
+  const place = await clusterPlace(settingsOf(given));
+  const { first: number } = await agentClient().takeNumbers(1);
+  using store = new Store();
+  removeLeftovers(store);
+  const directory = sweepDirectory(store, number);
+  mkdirSync(directory, { mode: 0o700 });
+  using _lock = tryLock(directory);
+  try {
+    const joblog = path.resolve(options.joblog ?? path.join(directory, 'joblog'));
+    checkLogIsFree(store, joblog);
+    const copied = await copyLists(given, directory, io);
+    const { total, spreadOver } = await checkJobs(copied, place, io);
+    await addSweep(store, number, { request: { ...copied, spreadOver }, joblog, total });
+  } catch (error) {
+    rmSync(directory, { recursive: true, force: true });
+    throw error;
+  }
+  io.out(`${number}\n`);
+  if (io.interactive) io.err(`plumpos batch: 'plumpos sweeps output --follow ${number}' shows this sweep's output`);
+  return EXIT.done;
+}
+
+async function addSweep(
+  store: Store,
+  number: number,
+  { request, joblog, total }: { readonly request: BatchRequest; readonly joblog: string; readonly total: number },
+): Promise<void> {
+  const [{ options, command }, directory] = [request, sweepDirectory(store, number)];
+  await using log = await JobLog.open(joblog, resumes(options) ? 'keep' : 'replace');
+  for (const name of OUTPUT_FILES) writeFileSync(path.join(directory, name), '');
+  flushFile(directory);
+  const mark: SweepMark = { lines: '', logBytes: log.size, outputBytes: [0, 0] };
+  const launch: SweepLaunch = { ...ownSurroundings(), request, logBytes: log.size };
+  const isLive = Number(options.ungroup || options['line-buffer']);
+  const row = [number, Date.now(), textOf(command.join(' ')), process.cwd(), joblog, isLive, total];
+  await store.submit(() => {
+    checkLogIsFree(store, joblog);
+    store.run(
+      'INSERT INTO sweeps (number, submitted, command, directory, joblog, isLive, total, mark) VALUES (?,?,?,?,?,?,?,?)',
+      ...row,
+      JSON.stringify(mark),
+    );
+    store.addLaunch(number, launch);
+  });
+}
+
+function resumes(options: BatchOptions): boolean {
+  return options.resume || options['resume-failed'];
+}
+
+function checkLogIsFree(store: Store, joblog: string): void {
+  const [other] = store.all<{ number: number }>('SELECT number FROM sweeps WHERE joblog = ? AND ended IS NULL', joblog);
+  if (other !== undefined)
+    throw new PlumpError('PLUMP_REFUSED', `sweep ${other.number} is using the job log ${joblog}`, {
+      hint: `choose another file, or end that sweep with 'plumpos sweeps cancel ${other.number}'`,
+    });
+}
+
+/** Returns the request with copies in place of its files and its stdin. */
+async function copyLists(request: BatchRequest, directory: string, io: Io): Promise<BatchRequest> {
+  const copy = async (input: Readable, name: string, suffix: string | number) => {
+    const file = path.join(directory, `list-${suffix}`);
+    await pipeline(input, createWriteStream(file, { flush: true }), { signal: io.signal }).catch((cause: unknown) => {
+      if ((cause as NodeJS.ErrnoException).syscall !== 'read') throw writeError(`a copy of ${name}`, directory, cause);
+      throw new PlumpError('PLUMP_INPUT', `cannot read the arguments in ${name}: ${messageOf(cause)}`, { cause });
+    });
+    return file;
+  };
+  const sources: ListSource[] = [];
+  for (const [index, source] of request.sources.entries()) {
+    const isFile = 'file' in source && source.file !== STDIN;
+    sources.push(isFile ? { ...source, copy: await copy(openList(source), textOf(source.file), index) } : source);
+  }
+  const readsStdin = sources.length === 0 || sources.some((source) => 'file' in source && source.file === STDIN);
+  return { ...request, sources, stdinCopy: readsStdin ? await copy(standardInput(io), 'stdin', 'stdin') : undefined };
+}
+
+/** Goes through all jobs, so that a bad row or a wrong log is an error now and not in the night. */
+async function checkJobs(request: BatchRequest, place: Place, io: Io) {
+  const { options } = request;
+  using batch = await openBatch(request, place, io);
+  const { joblog = '' } = options;
+  await using log = resumes(options) && existsSync(joblog) ? await JobLog.open(joblog, 'read') : undefined;
+  let total = 0;
+  for await (const { block } of pendingJobs(batch.planWith(log), () => total++)) {
+    block?.[Symbol.dispose]();
+    total++;
+  }
+  io.signal.throwIfAborted();
+  return { total, spreadOver: batch.spreadOver };
+}
+
+function removeLeftovers(store: Store): void {
+  const numbers = readdirSync(store.directory).filter((name) => /^\d+$/.test(name));
+  const isKnown = (name: string) => store.all('SELECT 1 FROM sweeps WHERE number = ?', Number(name)).length > 0;
+  for (const name of numbers.filter((each) => !isKnown(each))) {
+    const directory = path.join(store.directory, name);
+    const changed = statSync(directory, { throwIfNoEntry: false })?.mtimeMs ?? Date.now();
+    using lock = Date.now() - changed > LEFTOVER_AGE_MS ? tryLock(directory) : undefined;
+    if (lock !== undefined && !isKnown(name)) rmSync(directory, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,131 @@
+// The actions of `plumpos sweeps`.
+import { rmSync } from 'node:fs';
+import { systemClock } from '../../../common/base/clock.ts';
+import { withoutControls } from '../../../common/base/controls.ts';
+import { durationText } from '../../../common/base/duration.ts';
+import { EXIT, PlumpError } from '../../../common/base/errors.ts';
+import { pollUntil } from '../../../common/base/poll-until.ts';
+import type { Io } from '../../../common/cli/verb.ts';
+import { Store } from '../../client/store/store.ts';
+import { listSweeps, type SweepRow, sweepDirectory, sweepRow, sweepView } from '../../client/store/sweep-rows.ts';
+import type { SweepView } from '../../../common/model/submission.ts';
+import { tableText } from '../../../common/terminal/table.ts';
+import { printOutput } from './follow-output.ts';
+import type { SweepLaunch } from './submit-sweep.ts';
+
+const POLL_INTERVAL_MS = 250;
+/** A cancelled job gets 3 s to end. A sweep takes longer only if the agent is stopped or a host is silent. */
+const CANCEL_TIMEOUT_MS = 15_000;
+const MAX_COMMAND_LENGTH = 60;
+
+export function list(json: boolean, io: Io): number {
+  const sweeps = listSweeps();
+  if (json) io.out(`${JSON.stringify(sweeps)}\n`);
+  else if (sweeps.length === 0) io.err("you have no sweeps; 'plumpos batch --detach' starts one");
+  else {
+    io.out(tableText([['SWEEP', 'STATE', 'DONE', 'FAILED', 'END', 'COMMAND'], ...sweeps.map(cellsOf)]));
+    for (const { number, text } of sweeps) if (text !== undefined) io.err(`sweep ${number}: ${withoutControls(text)}`);
+  }
+  return EXIT.done;
+}
+
+export async function output(words: readonly string[], follows: boolean, io: Io): Promise<number> {
+  const [number = 0] = numbersOf(words);
+  using store = storeWith([number]);
+  await printOutput(store, number, follows, io.signal);
+  return EXIT.done;
+}
+
+export async function wait(words: readonly string[], json: boolean, io: Io): Promise<number> {
+  const [number = 0] = numbersOf(words);
+  using store = storeWith([number]);
+  await untilEnded(store, [number], io);
+  await untilEndCommandsHaveRun(store, [number], io);
+  const row = sweepRow(store, number);
+  if (row.text !== null) io.err(`plumpos: ${withoutControls(row.text)}`);
+  if (json) io.out(`${JSON.stringify(sweepView(row))}\n`);
+  return row.status ?? EXIT.failed;
+}
+
+export async function cancel(words: readonly string[], io: Io): Promise<number> {
+  const numbers = numbersOf(words);
+  using store = storeWith(numbers);
+  await store.submit(() => {
+    for (const number of numbers) store.run('UPDATE sweeps SET isCancelled = 1 WHERE number = ?', number);
+  });
+  if (await untilEnded(store, numbers, io, CANCEL_TIMEOUT_MS)) return EXIT.done;
+  throw new PlumpError('PLUMP_TIMEOUT', 'no further job will start, but the sweep has not ended yet', {
+    hint: "'plumpos ps' lists the jobs that remain",
+  });
+}
+
+export async function remove(words: readonly string[], io: Io): Promise<number> {
+  const numbers = numbersOf(words);
+  using store = storeWith(numbers);
+  const open = numbers.map((number) => sweepRow(store, number)).find(({ ended }: SweepRow) => ended === null);
+  if (open !== undefined)
+    throw new PlumpError('PLUMP_REFUSED', `sweep ${open.number} has not ended`, {
+      hint: `plumpos sweeps cancel ${open.number}`,
+    });
+  if (!(await untilEndCommandsHaveRun(store, numbers, io, CANCEL_TIMEOUT_MS)))
+    throw new PlumpError('PLUMP_TIMEOUT', 'the command of --on-end has not ended yet');
+  for (const number of numbers) {
+    // The files go first, because a full disk has no room for the change of the database.
+    rmSync(sweepDirectory(store, number), { recursive: true, force: true });
+    store.transaction(() => (store.run('DELETE FROM sweeps WHERE number = ?', number), store.removeLaunch(number)));
+  }
+  return EXIT.done;
+}
+
+function untilEnded(store: Store, numbers: readonly number[], io: Io, timeoutMs = Infinity): Promise<boolean> {
+  return untilAll(numbers, (number) => sweepRow(store, number).ended !== null, io, timeoutMs);
+}
+
+/** The command of --on-end does not wait for itself. */
+function untilEndCommandsHaveRun(store: Store, numbers: readonly number[], io: Io, timeoutMs = Infinity) {
+  const hasRun = (number: number) =>
+    io.env['SWEEP_NUMBER'] === `${number}` ||
+    store.launchOf<SweepLaunch>(number)?.request.options['on-end'] === undefined;
+  return untilAll(numbers, hasRun, io, timeoutMs);
+}
+
+/** Returns false after the timeout. */
+async function untilAll(
+  numbers: readonly number[],
+  isDone: (number: number) => boolean,
+  io: Io,
+  timeoutMs: number,
+): Promise<boolean> {
+  const polling = { clock: systemClock(), intervalMs: POLL_INTERVAL_MS, timeoutMs, signal: io.signal };
+  return (await pollUntil(() => numbers.every(isDone), polling)) === true;
+}
+
+function numbersOf(words: readonly string[]): number[] {
+  const wrong = words.find((word) => !/^[1-9]\d{0,14}$/.test(word));
+  if (words.length > 0 && wrong === undefined) return words.map(Number);
+  throw new PlumpError(
+    'PLUMP_USAGE',
+    wrong === undefined ? "a sweep's number is required" : `'${wrong}' is not a sweep's number`,
+  );
+}
+
+/** @throws PlumpError PLUMP_REFUSED if the user lacks one of these sweeps */
+function storeWith(numbers: readonly number[]): Store {
+  const store = Store.existing();
+  for (const number of numbers) sweepRow(store, number);
+  return store as Store;
+}
+
+function cellsOf({ number, state, done, total, failed, expectedEnd, ended, command }: SweepView): string[] {
+  const seconds = (time: string) => (Date.parse(time) - Date.now()) / 1000;
+  const expected = expectedEnd === undefined ? '?' : `in ${durationText(Math.max(0, seconds(expectedEnd)))}`;
+  const end = ended === undefined ? expected : `${durationText(Math.max(0, -seconds(ended)))} ago`;
+  return [
+    `${number}`,
+    state,
+    `${done}/${total}`,
+    `${failed}`,
+    end,
+    withoutControls(command).slice(0, MAX_COMMAND_LENGTH),
+  ];
+}

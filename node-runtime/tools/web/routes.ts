@@ -1,0 +1,152 @@
+// The routes of the web server that need the token. GET only reads, and POST changes something.
+import os from 'node:os';
+import { boolean, choice, integer, object, text } from '../../common/base/decoder.ts';
+import { messageOf, PlumpError } from '../../common/base/errors.ts';
+import type { OptionTable } from '../../common/cli/options.ts';
+import { csvText, EXPORT_TABLES, exportRows, jsonText } from '../../common/display/history-export.ts';
+import type { Period } from '../../common/model/history.ts';
+import type { WhyView } from '../../common/model/job.ts';
+import { decodeControlRequest } from '../../common/model/member-control.ts';
+import { decodePowerRequest, decodeWakeRequest } from '../../common/model/power.ts';
+import { historySummary, momentAt } from './history-summary.ts';
+import type { Snapshots } from './snapshots.ts';
+import { startRequestOf } from './start-request.ts';
+import type { WebCluster } from './web-cluster.ts';
+import type { JobDetails, Refusals, StartForm } from './wire.ts';
+
+/** A response that is not JSON. */
+export class Document {
+  readonly type: string;
+  readonly text: string;
+
+  constructor(type: string, content: string) {
+    this.type = type;
+    this.text = content;
+  }
+}
+
+export interface RouteContext {
+  readonly cluster: WebCluster;
+  readonly snapshots: Snapshots;
+  /** The options of `plumpos run` that the page offers. */
+  readonly runOptions: OptionTable;
+  readonly query: URLSearchParams;
+  readonly body: unknown;
+}
+
+/** An endpoint. `needs` names the refusal that applies to it, besides the one for all changes. */
+export interface Route {
+  readonly needs?: keyof Refusals;
+  run(context: RouteContext): Promise<unknown>;
+}
+
+const REQUEST = 'the request';
+const pid = integer(1, 2 ** 22);
+const decodeMigrate = object({ pid, to: text({ max: 256 }) });
+const decodeSignal = object({ pid, signal: choice('SIGSTOP', 'SIGCONT', 'SIGTERM', 'SIGKILL') });
+const decodeNice = object({ pid, nice: integer(-20, 19) });
+const decodeLock = object({ pid, locked: boolean });
+const decodeMark = object({ text: text() });
+
+/** The routes by method and path. */
+export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>(
+  Object.entries({
+    'GET /metrics': { run: async ({ cluster }) => new Document('text/plain; version=0.0.4', await cluster.metrics()) },
+    'GET /api/jobs/details': { run: jobDetails },
+    'GET /api/jobs/output': { run: ({ cluster, query }) => cluster.runs.output(numberIn(query, 'pid')) },
+    'GET /api/jobs/start': {
+      run: async ({ cluster, runOptions }): Promise<StartForm> => ({
+        directory: cluster.runs.directory,
+        options: runOptions,
+      }),
+    },
+    'GET /api/members/wake': { run: ({ cluster }) => cluster.power.known() },
+    'GET /api/history': {
+      run: ({ cluster, query }) => historySummary(cluster.history, periodIn(query, cluster), query.get('member') ?? ''),
+    },
+    'GET /api/history/moment': {
+      run: ({ cluster, query }) => momentAt(cluster.history, numberIn(query, 'time'), query.get('home') ?? ''),
+    },
+    'GET /api/history/export': { run: exportHistory },
+    'POST /api/jobs/start': {
+      needs: 'start',
+      run: ({ cluster, body, runOptions }) => cluster.runs.start(startRequestOf(body, runOptions)),
+    },
+    'POST /api/jobs/migrate': {
+      run({ cluster, body }) {
+        const request = decodeMigrate(body, REQUEST);
+        return cluster.jobs.migrate(request.pid, request.to);
+      },
+    },
+    'POST /api/jobs/signal': {
+      run({ cluster, body }) {
+        const request = decodeSignal(body, REQUEST);
+        return cluster.jobs.signal(request.pid, os.constants.signals[request.signal]);
+      },
+    },
+    'POST /api/jobs/nice': {
+      run({ cluster, body }) {
+        const request = decodeNice(body, REQUEST);
+        return cluster.jobs.nice(request.pid, request.nice);
+      },
+    },
+    'POST /api/jobs/lock': {
+      run({ cluster, body }) {
+        const request = decodeLock(body, REQUEST);
+        return cluster.jobs.steer(request.pid, { locked: request.locked });
+      },
+    },
+    'POST /api/members/ctl': {
+      needs: 'settings',
+      async run({ cluster, snapshots, body }) {
+        const results = await cluster.control(decodeControlRequest(body, REQUEST));
+        snapshots.noteChange(results);
+        return results;
+      },
+    },
+    'POST /api/members/power': {
+      needs: 'settings',
+      run: ({ cluster, body }) => cluster.power.switch(decodePowerRequest(body, REQUEST)),
+    },
+    'POST /api/members/wake': {
+      needs: 'settings',
+      run: ({ cluster, body }) => cluster.power.wake(decodeWakeRequest(body, REQUEST)),
+    },
+    'POST /api/history/marks': { run: ({ cluster, body }) => cluster.history.mark(decodeMark(body, REQUEST).text) },
+  } satisfies Record<string, Route>),
+);
+
+/** A job that is queued or has a silent host still has details, and so has one whose history cannot be read. */
+async function jobDetails({ cluster, query }: RouteContext): Promise<JobDetails> {
+  const [jobPid, job] = [numberIn(query, 'pid'), query.get('id') ?? ''];
+  const asReason = (error: unknown): WhyView => ({ reasons: [messageOf(error)], members: [] });
+  const [{ reasons, members }, moves] = await Promise.all([
+    cluster.jobs.why(jobPid).catch(asReason),
+    job === '' ? [] : cluster.history.records('moves', { from: 0, to: cluster.now(), job }).catch(() => []),
+  ]);
+  const plain = (reason: string) => reason.replace(/^cantmove: /, '');
+  const targets = members.map((member) => [member.name, member.reasons.map(plain).join('; ')] as const);
+  return { reasons: reasons.map(plain), targets, nice: cluster.niceOf(jobPid), moves };
+}
+
+async function exportHistory({ cluster, query }: RouteContext): Promise<Document> {
+  const table = choice(...EXPORT_TABLES)(query.get('table'), 'table');
+  const format = choice('csv', 'json')(query.get('format'), 'format');
+  const rows = await exportRows(cluster.history, table, periodIn(query, cluster));
+  return format === 'csv'
+    ? new Document('text/csv', csvText(table, rows))
+    : new Document('application/json', jsonText(table, rows));
+}
+
+/** `last` is a duration that ends now by the head's clock, which may differ from the browser's. */
+function periodIn(query: URLSearchParams, cluster: WebCluster): Period {
+  if (!query.has('last')) return { from: numberIn(query, 'from'), to: numberIn(query, 'to') };
+  const to = cluster.now();
+  return { from: Math.max(0, to - numberIn(query, 'last')), to };
+}
+
+function numberIn(query: URLSearchParams, name: string): number {
+  const given = query.get(name) ?? '';
+  if (/^\d{1,15}$/.test(given)) return Number(given);
+  throw new PlumpError('PLUMP_USAGE', `the parameter '${name}' must be a whole number, not '${given.slice(0, 40)}'`);
+}

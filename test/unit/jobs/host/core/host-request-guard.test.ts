@@ -1,0 +1,19 @@
+import test from 'ava';
+import { HostRequestGuard } from '#runtime/jobs/host/core/host-request-guard.ts';
+import type { HostOps } from '#runtime/common/model/guest-ops.ts';
+
+const ref = { home: 'fd00::1', id: 'a', generation: 1 };
+
+test('delayed requests of an aborted migration are refused and do not disturb the next one', async (t) => {
+  const done: string[] = [];
+  const note = (name: string) => async (_: unknown, move: unknown) => void done.push(`${name} ${JSON.stringify(move)}`);
+  const ops = { quiet: note('quiet'), resume: note('resume') } as unknown as HostOps;
+  const home = new HostRequestGuard(ops, () => undefined).for(ref.home);
+  await home.quiet(ref, 2);
+  await home.resume(ref, 2);
+  await t.throwsAsync(home.quiet(ref, 2), { message: `migration 2 of job ${ref.id} has already ended` });
+  await home.quiet(ref, 3);
+  await t.throwsAsync(home.resume(ref, 2), { message: `migration 2 of job ${ref.id} has already ended` });
+  await home.resume(ref, 3);
+  t.deepEqual(done, ['quiet 2', 'resume 2', 'quiet 3', 'resume 3']);
+});

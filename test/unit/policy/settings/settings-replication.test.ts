@@ -1,0 +1,111 @@
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import test, { type ExecutionContext } from 'ava';
+import { makeLog } from '#runtime/common/base/log.ts';
+import { PlumpError } from '#runtime/common/base/errors.ts';
+import type { NodeView } from '#runtime/common/model/member.ts';
+import { SettingsFile } from '#runtime/policy/settings/job-settings.ts';
+import { SettingsReplication } from '#runtime/policy/settings/settings-replication.ts';
+import { memberEntry } from '../../../helpers/member-room.ts';
+import { VirtualClock } from '../../../helpers/virtual-clock.ts';
+
+/** Machines that replicate their settings. A reboot erases the state of every machine except a head. */
+class Cluster {
+  readonly clock = new VirtualClock();
+  readonly events: string[] = [];
+  readonly #directory: string;
+  readonly #machines = new Map<string, { settings: SettingsFile; replication: SettingsReplication; overlay: string }>();
+  #boots = 0;
+
+  constructor(t: ExecutionContext) {
+    this.#directory = mkdtempSync(path.join(tmpdir(), 'replication-'));
+    t.teardown(() => rmSync(this.#directory, { recursive: true }));
+  }
+
+  boot(name: string): SettingsFile {
+    this.off(name);
+    const boot = `${++this.#boots}`;
+    const stateDirectory = path.join(this.#directory, `${name}-${name.startsWith('head') ? '' : boot}`);
+    mkdirSync(stateDirectory, { recursive: true });
+    const overlay = `fd00::${boot}`;
+    const settings = new SettingsFile(path.join(stateDirectory, 'settings.json'), {});
+    const replication = new SettingsReplication({
+      settings,
+      stateDirectory,
+      boot,
+      members: () => this.#views(overlay),
+      tell: async (member, own) => {
+        const there = [...this.#machines.values()].find((machine) => machine.overlay === member);
+        if (there === undefined) throw new PlumpError('PLUMP_UNREACHABLE', 'it is off');
+        return there.replication.exchange(overlay, own);
+      },
+      clock: this.clock,
+      log: makeLog({ write: () => {}, wall: () => 0, level: 'error', readable: false }),
+      events: {
+        publish: (type: string, text: string) => {
+          this.events.push(`${name} ${type}: ${text}`);
+        },
+      },
+    });
+    this.#machines.set(name, { settings, replication, overlay });
+    return settings;
+  }
+
+  off(name: string): void {
+    this.#machines.get(name)?.replication[Symbol.dispose]();
+    this.#machines.delete(name);
+  }
+
+  #views(self: string): NodeView[] {
+    return [...this.#machines].map(([name, { overlay }]) => {
+      const kind = name.startsWith('head') ? 'head' : 'node';
+      const mac = `52:54:00:00:00:0${name.at(-1)}`;
+      const entry = memberEntry(0, { name, overlay, kind, macs: [mac] });
+      return { ...entry, state: 'alive', addresses: [], self: overlay === self, silentMs: 0 };
+    });
+  }
+}
+
+test('a diskless node gets its settings back after a reboot', async (t) => {
+  const cluster = new Cluster(t);
+  cluster.boot('head0');
+  cluster.boot('n1').set({ block: true, speed: 900 });
+  await cluster.clock.passGently(5000);
+  const again = cluster.boot('n1');
+  t.deepEqual(again.stored(), {});
+  await cluster.clock.passGently(5000);
+  t.deepEqual(again.stored(), { block: true, speed: 900 });
+  t.deepEqual(cluster.events, ['n1 settings.back: settings of this machine came back from head0: block, speed']);
+});
+
+test('the newest replica wins, but settings changed since boot are kept', async (t) => {
+  const cluster = new Cluster(t);
+  for (const name of ['head0', 'n2']) cluster.boot(name);
+  const first = cluster.boot('n1');
+  first.set({ block: true });
+  await cluster.clock.passGently(5000);
+  cluster.off('head0');
+  first.set({ speed: 900, block: undefined });
+  first.set({ stay: true });
+  await cluster.clock.passGently(5000);
+  cluster.boot('head0');
+  const again = cluster.boot('n1');
+  again.set({ speed: 500 });
+  await cluster.clock.passGently(5000);
+  t.deepEqual(again.stored(), { stay: true, speed: 500 });
+  const third = cluster.boot('n1');
+  await cluster.clock.passGently(5000);
+  t.deepEqual(third.stored(), { stay: true, speed: 500 }, 'the merged settings were replicated');
+});
+
+test('a head reads its settings from its disk, not from replicas', async (t) => {
+  const cluster = new Cluster(t);
+  cluster.boot('n1');
+  cluster.boot('head0').set({ stay: true });
+  await cluster.clock.passGently(5000);
+  const again = cluster.boot('head0');
+  await cluster.clock.passGently(5000);
+  t.deepEqual(again.stored(), { stay: true });
+  t.deepEqual(cluster.events, []);
+});

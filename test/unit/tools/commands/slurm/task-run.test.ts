@@ -1,0 +1,26 @@
+// The order in which Slurm jobs get their deputies. A script stands in for `plumpos run`.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import test, { type ExecutionContext } from 'ava';
+import { execa } from 'execa';
+
+const FIXTURE = path.join(import.meta.dirname, '../../../../fixtures/slurm-task-runs.ts');
+const DEPUTY = '#!/bin/sh\n[ "$HANGS" ] || echo entered 1 >&3\nexec sleep 60\n';
+
+/** The jobs run in a process of their own, because a worker thread cannot change the PATH of posix_spawn. */
+async function linesOf(t: ExecutionContext, scenario: string): Promise<string[]> {
+  const cwd = mkdtempSync(path.join(os.tmpdir(), 'plumpos-task-run-'));
+  t.teardown(() => rmSync(cwd, { recursive: true }));
+  writeFileSync(path.join(cwd, 'plumpos'), DEPUTY, { mode: 0o755 });
+  const { stdout } = await execa(process.execPath, [FIXTURE, scenario], { cwd, env: { PATH: cwd, NO_COLOR: '1' } });
+  return stdout.split('\n');
+}
+
+test('a job gets its deputy once the previous one has entered the queue, unless it is cancelled', async (t) => {
+  t.deepEqual(await linesOf(t, 'cancel'), ['entered: 1 3', 'PENDING PENDING PENDING']);
+});
+
+test('a deputy that hangs before the queue holds up the next job for 30 s', async (t) => {
+  t.deepEqual(await linesOf(t, 'hang'), ['+0 ms: 1', '+29999 ms: 1', '+1 ms: 1 2', 'PENDING PENDING']);
+});
