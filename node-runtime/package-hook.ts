@@ -1,7 +1,7 @@
 // The entry point that the maintainer scripts of the Debian package run on a head that has joined.
 import { EXIT, messageOf, PlumpError } from './common/base/errors.ts';
 import { VERSION } from './common/base/version.ts';
-import { installedAgent } from './tools/commands/installed-agent.ts';
+import { installedAgent } from './tools/commands/cluster/installed-agent.ts';
 import { afterUnpack, beforeRemoval, beforeUnpack } from './tools/head/head-package.ts';
 import { OLD_NAMES } from './common/model/old-names.ts';
 

@@ -4,7 +4,7 @@ import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { DebReference } from '../formats/print-uris.ts';
 import type { TarWriter } from '../formats/tar-writer.ts';
 import { readTar } from '../formats/tarball.ts';
-import type { AptRoot } from '../host/apt-root.ts';
+import type { AptRoot } from '../host/apt/apt-root.ts';
 import { run } from '../host/exec.ts';
 import { openDeb } from '../host/open-tarball.ts';
 import { AddonBudget } from '../plan/addon-limits.ts';

@@ -3,7 +3,7 @@
 import path from 'node:path';
 import { pasteable } from '#runtime/common/cli/called.ts';
 import { EXIT, messageOf, PlumpError } from '#runtime/common/base/errors.ts';
-import type { Status } from '#runtime/common/model/status.ts';
+import type { Status } from '#runtime/common/model/member/status.ts';
 import { defineVerb, type Io, type VerbInput } from '#runtime/common/cli/verb.ts';
 import { cacheFolder } from '../cache/cache-folder.ts';
 import { type Boot, bootImage, joinArgument } from '../lab/boot-image.ts';

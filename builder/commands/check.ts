@@ -11,10 +11,10 @@ import { BUILD_OPTIONS } from '../plan/build-options.ts';
 import type { RootCompression } from '../plan/kernel-boot-checks.ts';
 import { findKernels, type KernelSource } from '../plan/kernel-sources.ts';
 import { chooseModules, decodeModuleLists } from '../plan/module-choice.ts';
-import { imageCriuVersion } from '../steps/image-criu.ts';
-import { fetchNewerCriu, newerCriuSources, versionOf } from '../steps/newer-criu.ts';
-import { chosenModules } from '../steps/pack-modules.ts';
-import { inspectKernel } from '../steps/prepare-kernels.ts';
+import { imageCriuVersion } from '../steps/programs/image-criu.ts';
+import { fetchNewerCriu, newerCriuSources, versionOf } from '../steps/programs/newer-criu.ts';
+import { chosenModules } from '../steps/kernel/pack-modules.ts';
+import { inspectKernel } from '../steps/kernel/prepare-kernels.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
 

@@ -7,8 +7,8 @@ import type { Options } from 'execa';
 import { PlumpError } from '#runtime/common/base/errors.ts';
 import { StepCache } from '../cache/step-cache.ts';
 import { type UnpackedPackage, unpackPackages } from '../steps/unpack-packages.ts';
-import { AptRoot } from './apt-root.ts';
-import { debianSources } from './debian-sources.ts';
+import { AptRoot } from './apt/apt-root.ts';
+import { debianSources } from './apt/debian-sources.ts';
 import { run, toolEnvironment } from './exec.ts';
 import { type Tools, toolTree } from './tool-tree.ts';
 

@@ -3,8 +3,8 @@ import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { readImagePackages } from '../plan/image-packages.ts';
 import { cacheFolder } from '../cache/cache-folder.ts';
-import { AptRoot } from './apt-root.ts';
-import { environmentSources } from './debian-sources.ts';
+import { AptRoot } from './apt/apt-root.ts';
+import { environmentSources } from './apt/debian-sources.ts';
 import { pinnedSuite, type ToolSet } from './tool-sets.ts';
 import { type Tools, toolTree } from './tool-tree.ts';
 

@@ -8,10 +8,10 @@ import { PlumpError } from '#runtime/common/base/errors.ts';
 import { lock } from '../cache/lock.ts';
 import { touch } from '../cache/touch.ts';
 import type { DebReference } from '../formats/print-uris.ts';
-import type { AptRoot } from './apt-root.ts';
+import type { AptRoot } from './apt/apt-root.ts';
 import { run, toolEnvironment } from './exec.ts';
 import { TOOL_SETS, type ToolSet } from './tool-sets.ts';
-import { unpackDebs } from './unpack-deb.ts';
+import { unpackDebs } from './apt/unpack-deb.ts';
 
 /** The dynamic loader, and the arguments with which it starts a tool. */
 export interface ToolCommand {

@@ -2,7 +2,7 @@
 
 import { setTimeout as wait } from 'node:timers/promises';
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import type { Status } from '#runtime/common/model/status.ts';
+import type { Status } from '#runtime/common/model/member/status.ts';
 import { PATHS } from '#runtime/common/model/paths.ts';
 import type { Qmp } from './qmp.ts';
 import { readTextScreen } from './text-screen.ts';

@@ -7,8 +7,8 @@ import { PlumpError } from '#runtime/common/base/errors.ts';
 import { moduleClosure, type ModuleIndex, readModuleIndex } from '../formats/modules-files.ts';
 import { readText } from '../host/depmod.ts';
 import { chooseModules } from '../plan/module-choice.ts';
-import { chosenModules, type ModuleFile } from '../steps/pack-modules.ts';
-import { prepareKernel } from '../steps/prepare-kernels.ts';
+import { chosenModules, type ModuleFile } from '../steps/kernel/pack-modules.ts';
+import { prepareKernel } from '../steps/kernel/prepare-kernels.ts';
 import { type LabSupplies, resolveOnce } from './supplies.ts';
 
 /** The distribution's kernel, with only the modules that a virtual PC can use. */

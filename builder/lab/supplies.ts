@@ -5,7 +5,7 @@ import path from 'node:path';
 import { cacheFolder } from '../cache/cache-folder.ts';
 import { StepCache } from '../cache/step-cache.ts';
 import type { DebReference } from '../formats/print-uris.ts';
-import type { AptRoot } from '../host/apt-root.ts';
+import type { AptRoot } from '../host/apt/apt-root.ts';
 import { openApt, openTools, type OpenToolsOptions } from '../host/open-tools.ts';
 import type { Tools } from '../host/tool-tree.ts';
 import { chooseAccelerator, type ProbeKernel } from './kvm-probe.ts';

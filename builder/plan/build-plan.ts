@@ -1,7 +1,7 @@
 // Resolves the options and the user's files into the plan of a build.
 import path from 'node:path';
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import { parsePeers } from '#runtime/common/model/peers.ts';
+import { parsePeers } from '#runtime/common/model/net/peers.ts';
 import { CROSS_SUITE } from '../host/cross-tools.ts';
 import { type Addons, findAddons } from './addon-sources.ts';
 import type { BuildOptions } from './build-options.ts';

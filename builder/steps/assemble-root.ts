@@ -5,9 +5,9 @@ import { PlumpError } from '#runtime/common/base/errors.ts';
 import { run } from '../host/exec.ts';
 import type { ImagePackages } from '../plan/image-packages.ts';
 import { RootTree } from '../plan/root-tree.ts';
-import { IMAGE_PROGRAMS } from './c-programs.ts';
+import { IMAGE_PROGRAMS } from './programs/c-programs.ts';
 import { findBusybox } from './find-busybox.ts';
-import { addLicences, type Licensed } from './licences.ts';
+import { addLicences, type Licensed } from './records/licences.ts';
 import { selectLibraries } from './select-libraries.ts';
 import type { UnpackedPackage } from './unpack-packages.ts';
 

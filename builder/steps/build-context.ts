@@ -1,6 +1,6 @@
 // The state that the steps of a build share.
 import type { StepCache } from '../cache/step-cache.ts';
-import type { AptRoot } from '../host/apt-root.ts';
+import type { AptRoot } from '../host/apt/apt-root.ts';
 import type { Tools } from '../host/tool-tree.ts';
 import type { AddonSource } from '../plan/addon-sources.ts';
 import type { BuildPlan } from '../plan/build-plan.ts';
@@ -8,9 +8,9 @@ import type { RootTree } from '../plan/root-tree.ts';
 import type { KernelFinding } from '#runtime/common/model/kernel-needs.ts';
 import type { ManifestPackage } from '#runtime/common/model/manifest.ts';
 import type { KernelSource } from '../plan/kernel-sources.ts';
-import type { HeadProgram } from './head-program.ts';
-import type { ModuleFile } from './pack-modules.ts';
-import type { PreparedKernel } from './prepare-kernels.ts';
+import type { HeadProgram } from './programs/head-program.ts';
+import type { ModuleFile } from './kernel/pack-modules.ts';
+import type { PreparedKernel } from './kernel/prepare-kernels.ts';
 import type { UnpackedPackage } from './unpack-packages.ts';
 
 /** A kernel that is ready to be written to the medium. */

@@ -7,11 +7,11 @@ import { readAddonRecord } from '../addons/addon-record.ts';
 import { SQUASHFS_RECIPE } from '../host/squashfs.ts';
 import type { StepReport } from '../progress/build-progress.ts';
 import { allTarballs, type BuildContext, made, stepName } from './build-context.ts';
-import { collectFirmware } from './collect-firmware.ts';
-import { FILE_LIST } from './kernel-part.ts';
+import { collectFirmware } from './kernel/collect-firmware.ts';
+import { FILE_LIST } from './kernel/kernel-part.ts';
 import { packAddons } from './pack-addons.ts';
 import { addonIdentity, overlayIdentity } from './read-addons.ts';
-import { createMediaContext } from './create-media-context.ts';
+import { createMediaContext } from './media/create-media-context.ts';
 
 /** The warnings are cached with the result, so that every build repeats them. */
 const WARNINGS_FILE = 'warnings.json';

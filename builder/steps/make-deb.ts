@@ -14,7 +14,7 @@ import { writeTarball } from '../host/pack-tree.ts';
 import { RootTree } from '../plan/root-tree.ts';
 import { debianChangelog, debianControl, debianCopyright } from '../render/debian-package.ts';
 import { type BuildContext, made } from './build-context.ts';
-import { bundleOptions } from './bundle-runtime.ts';
+import { bundleOptions } from './programs/bundle-runtime.ts';
 
 export const DEBIAN_FILES = 'builder/debian';
 const DOC = 'usr/share/doc/plumpos';

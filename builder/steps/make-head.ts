@@ -5,16 +5,16 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { constants, createZstdCompress } from 'node:zlib';
 import { settleBoth } from '#runtime/common/base/settle-both.ts';
-import { SLURM_COMMANDS } from '#runtime/common/model/submission.ts';
+import { SLURM_COMMANDS } from '#runtime/common/model/job/submission.ts';
 import { hashFolder } from '../cache/hash-files.ts';
 import { writeTarball } from '../host/pack-tree.ts';
 import { RootTree } from '../plan/root-tree.ts';
 import { type BuildContext, made } from './build-context.ts';
-import { WEB_BUNDLE } from './bundle-web.ts';
-import { IMAGE_PROGRAMS } from './c-programs.ts';
-import { INSTALL_DIRECTORY, relocated } from './head-program.ts';
+import { WEB_BUNDLE } from './programs/bundle-web.ts';
+import { IMAGE_PROGRAMS } from './programs/c-programs.ts';
+import { INSTALL_DIRECTORY, relocated } from './programs/head-program.ts';
 import { DEBIAN_FILES, makeDeb } from './make-deb.ts';
-import { addNewerCriu } from './newer-criu.ts';
+import { addNewerCriu } from './programs/newer-criu.ts';
 import { selectLibraries } from './select-libraries.ts';
 
 /** The packages of the image that a head does not get. It uses its own shell and `tar`. */

@@ -4,8 +4,8 @@ import path from 'node:path';
 import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
 import type { StepReport } from '../progress/build-progress.ts';
 import { type BuildContext, made } from './build-context.ts';
-import { firmwareDirectory, openFirmwareApt } from './collect-firmware.ts';
-import { unpackHeadProgram } from './head-program.ts';
+import { firmwareDirectory, openFirmwareApt } from './kernel/collect-firmware.ts';
+import { unpackHeadProgram } from './programs/head-program.ts';
 import { type UnpackedPackage, unpackPackages } from './unpack-packages.ts';
 
 const WIFI_DIRECTORY = 'usr/lib/plumpos/wifi';

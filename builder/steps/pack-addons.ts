@@ -8,7 +8,7 @@ import { AddonBudget } from '../plan/addon-limits.ts';
 import { type BaseKind, resolveOwners } from '../plan/addon-owners.ts';
 import type { Addons } from '../plan/addon-sources.ts';
 import { addonWarnings, interpreterWarnings } from '../plan/addon-warnings.ts';
-import type { MediaContext } from './media-context.ts';
+import type { MediaContext } from './media/media-context.ts';
 import { type AddonLayer, readAddon, readOverlay } from './read-addons.ts';
 
 /** The image without add-ons. */

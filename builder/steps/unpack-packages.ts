@@ -4,8 +4,8 @@ import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import type { DebReference } from '../formats/print-uris.ts';
 import { touch } from '../cache/touch.ts';
-import type { AptRoot } from '../host/apt-root.ts';
-import { unpackDebs } from '../host/unpack-deb.ts';
+import type { AptRoot } from '../host/apt/apt-root.ts';
+import { unpackDebs } from '../host/apt/unpack-deb.ts';
 
 /** A Debian package unpacked in the cache. */
 export interface UnpackedPackage {

@@ -6,7 +6,7 @@ import type { Io } from '#runtime/common/cli/verb.ts';
 import { openTools } from '../host/open-tools.ts';
 import { cFilesToCheck } from './c-files.ts';
 import { scriptsToCheck } from './shell-scripts.ts';
-import { PREPROCESSOR_FLAGS } from '../steps/c-programs.ts';
+import { PREPROCESSOR_FLAGS } from '../steps/programs/c-programs.ts';
 
 /** The result of one linter; `notes` is its output. */
 export interface CheckResult {

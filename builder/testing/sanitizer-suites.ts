@@ -1,5 +1,5 @@
 // The suites of the part `sanitizers`, which repeats the integration tests of C programs with ASan and UBSan.
-import { IMAGE_PROGRAMS, isLibrary } from '../steps/c-programs.ts';
+import { IMAGE_PROGRAMS, isLibrary } from '../steps/programs/c-programs.ts';
 import type { Suite } from './kinds.ts';
 
 /** The libraries and the probe work only inside or under CRIU, and the lab's agent is always sanitized in its test. */

@@ -7,8 +7,8 @@ import { parseOptions } from '../common/cli/options.ts';
 import { withPacedPolls } from '../common/base/paced-polls.ts';
 import { EventRing } from '../common/events/events.ts';
 import { machineFacts } from '../system/linux/machine-facts.ts';
-import { readNodeConfig } from '../system/linux/node-config-file.ts';
-import type { NodeConfig } from '../common/model/node-config.ts';
+import { readNodeConfig } from '../system/linux/files/node-config-file.ts';
+import type { NodeConfig } from '../common/model/member/node-config.ts';
 import { PATHS } from '../common/model/paths.ts';
 import { agentLog } from './agent-log.ts';
 

@@ -1,7 +1,7 @@
 // Caches the results of checks that run other programs, so that concurrent status requests run them only once.
 import { type Clock, sleep } from '../common/base/clock.ts';
 import { messageOf } from '../common/base/errors.ts';
-import type { Check, Unchecked } from '../common/model/status.ts';
+import type { Check, Unchecked } from '../common/model/member/status.ts';
 
 /** A result is reused for this long. */
 const CACHE_MS = 2000;

@@ -1,5 +1,5 @@
 // Collects the counters of the event log, gossip and discovery for /metrics.
-import type { Cluster } from './cluster.ts';
+import type { Cluster } from './cluster/cluster.ts';
 import type { EventRing } from '../common/events/events.ts';
 
 /** Returns the counters by metric name, without the `plumpos_` prefix. */

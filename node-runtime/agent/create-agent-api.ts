@@ -4,21 +4,21 @@ import type { Clock } from '../common/base/clock.ts';
 import { PlumpError } from '../common/base/errors.ts';
 import type { EventRing } from '../common/events/events.ts';
 import type { History } from '../policy/history/history.ts';
-import { type JobCounts, JobMetrics } from '../common/model/job-metrics.ts';
-import type { ControlOps } from '../common/model/member-control.ts';
-import { type NodeView, withoutPredecessors } from '../common/model/member.ts';
+import { type JobCounts, JobMetrics } from '../common/model/job/job-metrics.ts';
+import type { ControlOps } from '../common/model/member/member-control.ts';
+import { type NodeView, withoutPredecessors } from '../common/model/member/member.ts';
 import type { Nics } from '../network/nic/nics.ts';
 import type { ObservedNics } from '../network/nic/observed-nics.ts';
 import type { SettingsFile } from '../policy/settings/job-settings.ts';
 import { controlMembers } from '../policy/settings/member-control.ts';
 import { CachedChecks } from './cached-checks.ts';
-import type { Cluster } from './cluster.ts';
+import type { Cluster } from './cluster/cluster.ts';
 import { serviceCounters } from './counters.ts';
 import { headChecks } from './head-checks.ts';
 import type { AgentApi } from './http/agent-api.ts';
-import { JobsApi } from './jobs-api.ts';
+import { JobsApi } from './jobs/jobs-api.ts';
 import { phaseOf, type StatusDeps, statusOf } from './member-status.ts';
-import type { NodeClock } from './node-clock.ts';
+import type { NodeClock } from './cluster/node-clock.ts';
 import { hasEnded } from '../jobs/job/core/job-state.ts';
 
 /** The services behind the API. */

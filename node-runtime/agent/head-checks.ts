@@ -1,14 +1,14 @@
 // Checks the parts of a head that its owner manages: the firewall, the addresses and the power supply.
 import { readBootRecord } from '../network/admit/boot-record-socket.ts';
-import { lanInterfaces } from '../system/linux/lan-interfaces.ts';
+import { lanInterfaces } from '../system/linux/net/lan-interfaces.ts';
 import { isOnBattery } from '../system/linux/stay-awake.ts';
-import { servePorts } from '../common/model/boot-ports.ts';
-import { lanPorts } from '../common/model/ports.ts';
-import type { Check } from '../common/model/status.ts';
+import { servePorts } from '../common/model/net/boot-ports.ts';
+import { lanPorts } from '../common/model/net/ports.ts';
+import type { Check } from '../common/model/member/status.ts';
 import { addressCommand, temporaryAddress } from '../network/nic/linux/address-advice.ts';
 import { examineFirewall } from '../network/overlay/linux/firewall.ts';
 import type { CheckQuery } from './cached-checks.ts';
-import type { ClusterSession } from './cluster-session.ts';
+import type { ClusterSession } from './cluster/cluster-session.ts';
 
 /** Each query returns only a check that fails. A text that has a command ends with it. */
 export function headChecks(

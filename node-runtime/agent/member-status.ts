@@ -1,14 +1,14 @@
 // Computes the agent's phase and the report of `plumpos status`, including the clock, network and config checks.
 import os from 'node:os';
-import { isLiving, type NodeView } from '../common/model/member.ts';
+import { isLiving, type NodeView } from '../common/model/member/member.ts';
 import type { Clock } from '../common/base/clock.ts';
-import type { NodeConfig } from '../common/model/node-config.ts';
-import { ROLES } from '../common/model/roles.ts';
+import type { NodeConfig } from '../common/model/member/node-config.ts';
+import { ROLES } from '../common/model/member/roles.ts';
 import { nicStateText } from '../common/display/nic-text.ts';
-import type { Check, NicStatus, Phase, Status, Unchecked } from '../common/model/status.ts';
-import type { Cluster } from './cluster.ts';
+import type { Check, NicStatus, Phase, Status, Unchecked } from '../common/model/member/status.ts';
+import type { Cluster } from './cluster/cluster.ts';
 import { type AgentIdentity, ownName, usableNics } from '../network/membership/own-facts.ts';
-import type { NicSource } from './cluster-session.ts';
+import type { NicSource } from './cluster/cluster-session.ts';
 
 /** NICs that are present but cannot be used. */
 interface UnusableNics {

@@ -1,7 +1,7 @@
 // Polls the agent's phase and publishes its changes as events.
 import type { Clock } from '../common/base/clock.ts';
 import { pollAfter } from '../common/base/paced-polls.ts';
-import type { Phase } from '../common/model/status.ts';
+import type { Phase } from '../common/model/member/status.ts';
 import type { EventRing } from '../common/events/events.ts';
 
 /** Polling is fast until the member has joined, because users and tests wait for that. */

@@ -1,6 +1,6 @@
 // The agent's process: its signals and its exit status.
 import { messageOf } from '../common/base/errors.ts';
-import { LEAVE_TIMES } from '../common/model/leave-times.ts';
+import { LEAVE_TIMES } from '../common/model/member/leave-times.ts';
 
 /**
  * Runs `main` and exits when it ends. SIGTERM and SIGINT abort `stop` and give `main` a limited time to leave the

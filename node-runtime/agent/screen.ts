@@ -2,10 +2,10 @@
 import type { Clock } from '../common/base/clock.ts';
 import { pollAfter } from '../common/base/paced-polls.ts';
 import { loadBars } from '../common/display/load-bars.ts';
-import { type NodeView, isLiving } from '../common/model/member.ts';
+import { type NodeView, isLiving } from '../common/model/member/member.ts';
 import { nicStateText } from '../common/display/nic-text.ts';
-import type { Status } from '../common/model/status.ts';
-import { replaceFile } from '../system/linux/replace-file.ts';
+import type { Status } from '../common/model/member/status.ts';
+import { replaceFile } from '../system/linux/files/replace-file.ts';
 
 const ROWS = 20;
 const COLUMNS = 78;

@@ -3,7 +3,7 @@ import path from 'node:path';
 import type { Clock } from '../common/base/clock.ts';
 import type { EventRing } from '../common/events/events.ts';
 import { History } from '../policy/history/history.ts';
-import type { Cluster } from './cluster.ts';
+import type { Cluster } from './cluster/cluster.ts';
 import { hasEnded } from '../jobs/job/core/job-state.ts';
 
 /**

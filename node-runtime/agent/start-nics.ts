@@ -1,5 +1,5 @@
 // Chooses the NIC service for this kind of member.
-import { runCommand } from '../system/linux/run-command.ts';
+import { runCommand } from '../system/linux/process/run-command.ts';
 import { PATHS } from '../common/model/paths.ts';
 import { Nics, type NicsDeps } from '../network/nic/nics.ts';
 import { ObservedNics } from '../network/nic/observed-nics.ts';

@@ -2,19 +2,19 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { messageOf } from '../common/base/errors.ts';
 import type { Home } from '../jobs/home/core/home.ts';
-import { LOCKED } from '../jobs/home/core/placement.ts';
+import { LOCKED } from '../jobs/home/core/start/placement.ts';
 import type { Guests } from '../jobs/host/guests.ts';
 import { hasEnded } from '../jobs/job/core/job-state.ts';
-import { runCommand } from '../system/linux/run-command.ts';
+import { runCommand } from '../system/linux/process/run-command.ts';
 import { SCRATCH } from '../jobs/mfs/shares.ts';
-import type { GuestRef } from '../common/model/guest.ts';
-import type { SweepReport } from '../common/model/job.ts';
+import type { GuestRef } from '../common/model/job/guest.ts';
+import type { SweepReport } from '../common/model/job/job.ts';
 import { NodePower } from '../policy/power/core/node-power.ts';
 import { Condition, type ConditionDeps } from '../policy/power/core/condition.ts';
 import { readBattery } from '../policy/power/linux/battery.ts';
 import { readSensors } from '../policy/power/linux/sensors.ts';
 import { bootRisks } from '../policy/power/linux/boot-risks.ts';
-import type { JobsDeps } from './jobs-deps.ts';
+import type { JobsDeps } from './jobs/jobs-deps.ts';
 
 /** Only a node's root file system has this script. */
 const POWER_SCRIPT = '/usr/lib/plumpos/boot/power';

@@ -3,15 +3,15 @@ import type { Clock } from '../common/base/clock.ts';
 import { PlumpError } from '../common/base/errors.ts';
 import type { Log } from '../common/base/log.ts';
 import { pollAfter } from '../common/base/paced-polls.ts';
-import { type NodeView, withoutPredecessors } from '../common/model/member.ts';
-import type { PowerApi } from '../common/model/power.ts';
+import { type NodeView, withoutPredecessors } from '../common/model/member/member.ts';
+import type { PowerApi } from '../common/model/member/power.ts';
 import { chooseTargets, wakeTargets } from '../policy/power/core/known-nodes.ts';
 import { switchNodes } from '../policy/power/core/switch-nodes.ts';
 import { directPowerAt } from '../policy/power/direct-power.ts';
 import { sendMagicPackets } from '../policy/power/linux/magic-packets.ts';
 import { NodeMemory } from '../policy/power/node-memory.ts';
-import type { NicSource } from './cluster-session.ts';
-import type { Cluster } from './cluster.ts';
+import type { NicSource } from './cluster/cluster-session.ts';
+import type { Cluster } from './cluster/cluster.ts';
 
 const REMEMBER_INTERVAL_MS = 5000;
 

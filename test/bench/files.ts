@@ -1,6 +1,6 @@
 // `plumpos bench files`: compares a job's access to a large file at home with plain TCP through the same overlay.
 // With --warm it measures the host's caches instead.
-import type { Status } from '#runtime/common/model/status.ts';
+import type { Status } from '#runtime/common/model/member/status.ts';
 import { parseBenchOptions } from './bench-options.ts';
 import { compare, printHeader, RUNS_OPTION } from './comparison.ts';
 import { measureWarmHost } from './files/warm-host.ts';

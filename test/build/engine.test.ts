@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
 import { execa } from 'execa';
-import { compileBytecode } from '#builder/steps/make-engine.ts';
+import { compileBytecode } from '#builder/steps/programs/make-engine.ts';
 import { engineProgram } from '../helpers/engine.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');

@@ -1,7 +1,7 @@
 // A head and two nodes join, run jobs, migrate them, balance them and survive a power cut. They are virtual PCs, for the
 // shipped kernel, unlike CPUs and disks.
 import test from 'ava';
-import type { JobView } from '#runtime/common/model/job.ts';
+import type { JobView } from '#runtime/common/model/job/job.ts';
 import { expectKindsAfterMoves, testJobBasics } from '../helpers/job-basics.ts';
 import { jobFile, script } from '../helpers/job-scripts.ts';
 import { onlyJob } from '../helpers/jobs-room.ts';

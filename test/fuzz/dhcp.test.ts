@@ -1,8 +1,8 @@
 // Fuzzes the decoders for DHCP replies, ARP packets and the output of busybox's DHCP client.
 import test from 'ava';
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import type { LeaseTerms } from '#runtime/common/model/dhcp.ts';
-import { isHostAddress } from '#runtime/common/model/ipv4.ts';
+import type { LeaseTerms } from '#runtime/common/model/net/dhcp.ts';
+import { isHostAddress } from '#runtime/common/model/net/ipv4.ts';
 import { arpAnnouncement, arpConflict, arpProbe, arpUses } from '#runtime/network/nic/wire/arp.ts';
 import { decodeReply } from '#runtime/network/nic/wire/codec.ts';
 import { UdhcpcReader } from '#runtime/network/nic/wire/udhcpc-event.ts';

@@ -1,7 +1,7 @@
 // Fuzzes the gossip decoder and the membership protocol behind it.
 import test from 'ava';
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import type { Message, Update } from '#runtime/common/model/gossip-message.ts';
+import type { Message, Update } from '#runtime/common/model/member/gossip-message.ts';
 import { decodeDatagram, encodeDatagram } from '#runtime/network/membership/wire/datagram.ts';
 import { startFuzz } from '../helpers/fuzz.ts';
 import { MemberRoom, memberEntry } from '../helpers/member-room.ts';

@@ -7,7 +7,7 @@ import { compileC } from '../helpers/compile-c.ts';
 import { startFuzz } from '../helpers/fuzz.ts';
 import { GUARD_CORPUS } from '../helpers/guard-corpus.ts';
 import { CORPUS, MFS_CORPUS } from '../helpers/native-corpus.ts';
-import { PREPROCESSOR_FLAGS } from '#builder/steps/c-programs.ts';
+import { PREPROCESSOR_FLAGS } from '#builder/steps/programs/c-programs.ts';
 
 const SECONDS_PER_TARGET = 5;
 const SOURCES = [
@@ -15,8 +15,8 @@ const SOURCES = [
   'node-runtime/system/native/*.c',
   'node-runtime/jobs/homefs/**/!(main).c',
   'node-runtime/jobs/job/native/relay/route.c',
-  'node-runtime/jobs/host/native/shim/{spec,tasks,inject}.c',
-  'node-runtime/jobs/home/native/plumpos/!(main).c',
+  'node-runtime/jobs/host/native/shim/{spec,helpers/tasks,helpers/inject}.c',
+  'node-runtime/jobs/home/native/plumpos/**/!(main).c',
 ];
 /** The /mfs client needs a program of its own, because many of its symbols are also those of homefs. */
 const MFS_SOURCES = [

@@ -2,7 +2,7 @@
 import type { AgentApi } from '#runtime/agent/http/agent-api.ts';
 import { metricsText } from '#runtime/agent/http/metrics.ts';
 import { serviceCounters } from '#runtime/agent/counters.ts';
-import { JobMetrics } from '#runtime/common/model/job-metrics.ts';
+import { JobMetrics } from '#runtime/common/model/job/job-metrics.ts';
 
 export function agentMetrics(): string {
   const jobs = new JobMetrics();

@@ -1,6 +1,6 @@
 // Kills the agents, relays and CRIUs of lab machines, and installs agents with fault injection points.
 
-import { bundle } from '#builder/steps/bundle-runtime.ts';
+import { bundle } from '#builder/steps/programs/bundle-runtime.ts';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { LabUnderTest } from './lab.ts';

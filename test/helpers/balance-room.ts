@@ -1,9 +1,9 @@
 // A cluster of pure balancers on a virtual clock, for tests of the algorithm.
 import { Balancer } from '#runtime/policy/balance/core/balancer.ts';
 import type { BalanceHost } from '#runtime/policy/balance/core/balance-host.ts';
-import type { JobFacts } from '#runtime/policy/balance/core/job-choice.ts';
+import type { JobFacts } from '#runtime/policy/balance/core/offload/job-choice.ts';
 import { BALANCE, type BalanceSettings } from '#runtime/policy/balance/core/settings.ts';
-import type { Handle, LoadMessage } from '#runtime/common/model/load-message.ts';
+import type { Handle, LoadMessage } from '#runtime/common/model/member/load-message.ts';
 import { seededRandom } from '#runtime/common/base/seeded-random.ts';
 import { VirtualClock } from './virtual-clock.ts';
 

@@ -1,6 +1,6 @@
 // Real MemberBalance instances on top of an in-memory home and hosts, driven by a virtual clock.
 import { type Knobs, OPEN_KNOBS } from '#runtime/policy/balance/core/knobs.ts';
-import { DECAY, type Decay } from '#runtime/common/model/decay.ts';
+import { DECAY, type Decay } from '#runtime/common/model/member/decay.ts';
 import type { Job } from '#runtime/jobs/job/core/job.ts';
 import { makeLog } from '#runtime/common/base/log.ts';
 import { type GuestReading, guestKey } from '#runtime/policy/balance/guest-readings.ts';

@@ -8,7 +8,7 @@ import path from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { writeTarball } from '#builder/addons/write-tarball.ts';
 import { endsWithUs } from '#builder/host/ends-with-us.ts';
-import { writeKeyFile } from '#runtime/system/linux/key-file.ts';
+import { writeKeyFile } from '#runtime/system/linux/files/key-file.ts';
 import { Lan, type LanHost } from './lan.ts';
 import { bundledFixture, bundledRuntime } from './member-programs.ts';
 import { testTools } from './test-tools.ts';

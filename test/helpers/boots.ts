@@ -9,7 +9,7 @@ import type { BootRequest } from '#builder/lab/boot-request.ts';
 import { chooseAccelerator } from '#builder/lab/kvm-probe.ts';
 import { readFirstKernel } from '#builder/lab/own-image.ts';
 import { vmToolsOf } from '#builder/lab/vm-tools.ts';
-import type { NodeView } from '#runtime/common/model/member.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { makePcDisk, type PcDisk, writesTo } from './pc-disk.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');

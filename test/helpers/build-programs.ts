@@ -4,8 +4,8 @@ import { build } from 'esbuild';
 import { cacheFolder } from '#builder/cache/cache-folder.ts';
 import { hashFolder } from '#builder/cache/hash-files.ts';
 import { StepCache } from '#builder/cache/step-cache.ts';
-import { bundleRuntime } from '#builder/steps/bundle-runtime.ts';
-import { compileNative } from '#builder/steps/compile-native.ts';
+import { bundleRuntime } from '#builder/steps/programs/bundle-runtime.ts';
+import { compileNative } from '#builder/steps/programs/compile-native.ts';
 import { withSanitized } from './sanitized-programs.ts';
 import { testTools } from './test-tools.ts';
 

@@ -1,6 +1,6 @@
 // Drives the job of test/fixtures/jobs/checkpoint.sh as alice, and checks that its checkpoints resume.
 import type { ExecutionContext } from 'ava';
-import type { CheckpointReport, CheckpointView } from '#runtime/common/model/checkpoint.ts';
+import type { CheckpointReport, CheckpointView } from '#runtime/common/model/job/checkpoint.ts';
 import type { LabUnderTest } from './lab.ts';
 import { jobsOf } from './loops.ts';
 import { aliceRuns, giveAlice } from './migration-checks.ts';

@@ -1,7 +1,7 @@
 // Sends single DHCP messages from a host of a test LAN.
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { openDeviceSocket } from '#runtime/system/linux/device-socket.ts';
+import { openDeviceSocket } from '#runtime/system/linux/net/device-socket.ts';
 import type { LanHost } from './lan.ts';
 
 /** Builds a client's message that asks for a broadcast answer and has these options. */

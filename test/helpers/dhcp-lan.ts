@@ -1,6 +1,6 @@
 // Sets up test LANs with a DHCP server and a node, and reads the node's addresses from the kernel.
 import { setTimeout as wait } from 'node:timers/promises';
-import type { NicStatus } from '#runtime/common/model/status.ts';
+import type { NicStatus } from '#runtime/common/model/member/status.ts';
 import { Dnsmasq } from './dnsmasq.ts';
 import { Lan, type LanHost } from './lan.ts';
 import { NicAgent } from './nic-agent.ts';

@@ -1,6 +1,6 @@
 // A test rig for the DHCP state machine, with a virtual clock and no network.
 import { DhcpMachine, type Lease } from '#runtime/network/nic/core/machine.ts';
-import type { DhcpRequest, LeaseTerms } from '#runtime/common/model/dhcp.ts';
+import type { DhcpRequest, LeaseTerms } from '#runtime/common/model/net/dhcp.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
 const MAC = '02:00:00:00:00:01';

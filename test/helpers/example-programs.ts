@@ -2,7 +2,7 @@
 import { readdirSync, rmSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { execa } from 'execa';
-import { unpackDebs } from '#builder/host/unpack-deb.ts';
+import { unpackDebs } from '#builder/host/apt/unpack-deb.ts';
 import { HEAD_PACKAGES } from '#builder/lab/head/packages.ts';
 import { openSupplies, resolveOnce } from '#builder/lab/supplies.ts';
 import type { LabUnderTest } from './lab.ts';

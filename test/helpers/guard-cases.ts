@@ -1,7 +1,7 @@
 // Prepares the guard and the programs of test/fixtures/cpus for the tests of one file.
 import { mkdtempSync, rmSync } from 'node:fs';
 import test from 'ava';
-import type { Guarding } from '#runtime/common/model/cpu-rules.ts';
+import type { Guarding } from '#runtime/common/model/cpu/cpu-rules.ts';
 import { compileCpuCases } from './cpu-cases.ts';
 import { GuardedJob } from './guarded-job.ts';
 import { nativePrograms } from './member-programs.ts';

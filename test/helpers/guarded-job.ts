@@ -5,10 +5,10 @@ import { text } from 'node:stream/consumers';
 import { adaptRecords, guardRecords } from '#runtime/jobs/host/core/guard-request.ts';
 import { guardOf, type GuardState, signalGuard } from '#runtime/jobs/host/guard/guard-state.ts';
 import { decodeCpuid } from '#runtime/system/linux/cpuid.ts';
-import { readText } from '#runtime/system/linux/read-text.ts';
-import { missingFeatures } from '#runtime/common/model/cpu-compatibility.ts';
-import type { Guarding } from '#runtime/common/model/cpu-rules.ts';
-import type { GuestPaths } from '#runtime/common/model/guest-paths.ts';
+import { readText } from '#runtime/system/linux/files/read-text.ts';
+import { missingFeatures } from '#runtime/common/model/cpu/cpu-compatibility.ts';
+import type { Guarding } from '#runtime/common/model/cpu/cpu-rules.ts';
+import type { GuestPaths } from '#runtime/common/model/job/guest-paths.ts';
 import { until } from './plain-process.ts';
 import { type CpuName, realCpu } from './real-cpus.ts';
 

@@ -7,7 +7,7 @@ import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFil
 import path from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { endsWithUs } from '#builder/host/ends-with-us.ts';
-import { readMounts } from '#runtime/system/linux/mount-table.ts';
+import { readMounts } from '#runtime/system/linux/files/mount-table.ts';
 import { bundledFixture, bundledRuntime, nativePrograms } from './member-programs.ts';
 import { asUser, type Ended, endOf } from './room-command.ts';
 import { SANITIZED } from './sanitizer-settings.ts';

@@ -24,7 +24,7 @@ import { buffer } from 'node:stream/consumers';
 import { setTimeout as wait } from 'node:timers/promises';
 import { runDefaultsOf } from '#runtime/common/cli/run-defaults.ts';
 import { encodeJobFrame } from '#runtime/jobs/job/wire/frame.ts';
-import { type PeerCredentials, peerCredentials } from '#runtime/system/linux/peer-credentials.ts';
+import { type PeerCredentials, peerCredentials } from '#runtime/system/linux/net/peer-credentials.ts';
 import { nativePrograms, sanitizedPrograms } from './member-programs.ts';
 import { sanitizerReports } from './sanitizer-settings.ts';
 import { asUser, type Ended, endOf } from './room-command.ts';

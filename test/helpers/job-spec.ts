@@ -1,6 +1,6 @@
 // The job specification of an unprivileged user, as a default for tests.
 
-import type { JobSpec } from '#runtime/common/model/job-spec.ts';
+import type { JobSpec } from '#runtime/common/model/job/job-spec.ts';
 
 export function jobSpec(patch: Partial<JobSpec> = {}): JobSpec {
   return {

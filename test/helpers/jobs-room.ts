@@ -1,7 +1,7 @@
 // Starts labs for tests that run and migrate jobs, and provides shortcuts for those tests.
 
 import { messageOf } from '#runtime/common/base/errors.ts';
-import type { JobView } from '#runtime/common/model/job.ts';
+import type { JobView } from '#runtime/common/model/job/job.ts';
 import type { Ended, LabUnderTest } from './lab.ts';
 import { script } from './job-scripts.ts';
 import { jobsOf } from './loops.ts';

@@ -1,7 +1,7 @@
 // Labs that a test file starts before its first test and takes down after its last one.
 import { existsSync } from 'node:fs';
 import test from 'ava';
-import { criuTrouble } from '#runtime/common/model/criu-trouble.ts';
+import { criuTrouble } from '#runtime/common/model/member/criu-trouble.ts';
 import { script } from './job-scripts.ts';
 import { equallyFast, JUMBO_FRAMES, upForJobs } from './jobs-room.ts';
 import { CAN_RUN_NATIVE, LabUnderTest, nativeOr } from './lab.ts';

@@ -12,7 +12,7 @@ import type { MachineView } from '#builder/lab/control/room-answers.ts';
 import { runProgram } from '#runtime/common/cli/cli.ts';
 import { VERSION } from '#runtime/common/base/version.ts';
 import type { ClusterEvent } from '#runtime/common/model/event.ts';
-import type { NodeView } from '#runtime/common/model/member.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { type AgentAnswer, AgentLines } from './agent-lines.ts';
 import { finalFolder } from './boots.ts';
 import { type Ended, labExec } from './lab-exec.ts';

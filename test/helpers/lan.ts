@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { type NetworkNamespace, openNamespace, removeNamespace } from '#runtime/system/linux/netns.ts';
-import { type RunCommand, runCommand } from '#runtime/system/linux/run-command.ts';
+import { type NetworkNamespace, openNamespace, removeNamespace } from '#runtime/system/linux/net/netns.ts';
+import { type RunCommand, runCommand } from '#runtime/system/linux/process/run-command.ts';
 
 // `npm` puts the programs of packages first in PATH, and one of them is called nft.
 process.env['PATH'] = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';

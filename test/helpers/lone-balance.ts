@@ -7,8 +7,8 @@ import { MemberBalance } from '#runtime/policy/balance/member-balance.ts';
 import type { Clock } from '#runtime/common/base/clock.ts';
 import type { Log } from '#runtime/common/base/log.ts';
 import type { Guest } from '#runtime/jobs/host/guest.ts';
-import { DECAY } from '#runtime/common/model/decay.ts';
-import type { NodeView } from '#runtime/common/model/member.ts';
+import { DECAY } from '#runtime/common/model/member/decay.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 
 export function loneBalance(self: NodeView, cpus: number, guests: () => readonly Guest[], clock: Clock, log: Log) {
   // A queued job normally starts after 30 s even without a slot. An emulated PC can take that long to list it twice.

@@ -5,8 +5,8 @@ import { JobMounts } from '#runtime/jobs/home-services/job-mounts.ts';
 import type { Home } from '#runtime/jobs/home/core/home.ts';
 import type { JobFiles } from '#runtime/jobs/home/journal.ts';
 import { machineLoad } from '#runtime/system/linux/load.ts';
-import type { HomeKernel } from '#runtime/common/model/guest-ops.ts';
-import type { NodeView } from '#runtime/common/model/member.ts';
+import type { HomeKernel } from '#runtime/common/model/job/guest-ops.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { withFaults } from '#runtime/network/rpc/faults.ts';
 
 interface LoneCaptureDeps

@@ -6,8 +6,8 @@ import type { Log } from '#runtime/common/base/log.ts';
 import { FileServers } from '#runtime/jobs/home-services/file-servers.ts';
 import { PassableMounts } from '#runtime/jobs/home-services/passable-mounts.ts';
 import type { JobNetwork } from '#runtime/jobs/job/linux/job-network.ts';
-import { runCommand } from '#runtime/system/linux/run-command.ts';
-import type { HostOps } from '#runtime/common/model/guest-ops.ts';
+import { runCommand } from '#runtime/system/linux/process/run-command.ts';
+import type { HostOps } from '#runtime/common/model/job/guest-ops.ts';
 import { PATHS } from '#runtime/common/model/paths.ts';
 
 export async function loneHomefs({ namespace, self }: JobNetwork, clock: Clock, log: Log) {

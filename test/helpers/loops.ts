@@ -1,6 +1,6 @@
 // Starts CPU-bound jobs in a lab and reports where they run, for tests of the balancer.
 
-import type { JobView } from '#runtime/common/model/job.ts';
+import type { JobView } from '#runtime/common/model/job/job.ts';
 import { lastSeq } from './lab-events.ts';
 import type { LabUnderTest } from './lab.ts';
 

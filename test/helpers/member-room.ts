@@ -3,8 +3,8 @@ import type { Clock } from '#runtime/common/base/clock.ts';
 import { Membership } from '#runtime/network/membership/core/membership.ts';
 import type { MembershipEvent } from '#runtime/network/membership/core/membership-event.ts';
 import { LAN, type Settings } from '#runtime/network/membership/core/settings.ts';
-import type { Message, Update } from '#runtime/common/model/gossip-message.ts';
-import { type MemberEntry, type MemberState, PROTOCOL } from '#runtime/common/model/member.ts';
+import type { Message, Update } from '#runtime/common/model/member/gossip-message.ts';
+import { type MemberEntry, type MemberState, PROTOCOL } from '#runtime/common/model/member/member.ts';
 import { seededRandom } from '#runtime/common/base/seeded-random.ts';
 import { VirtualClock } from './virtual-clock.ts';
 

@@ -1,6 +1,6 @@
 // Checks of migrations that several labs repeat.
 import type { ExecutionContext } from 'ava';
-import type { MoveReport } from '#runtime/common/model/job.ts';
+import type { MoveReport } from '#runtime/common/model/job/job.ts';
 import { jobFile } from './job-scripts.ts';
 import type { LabUnderTest } from './lab.ts';
 

@@ -16,7 +16,7 @@ import {
 import path from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { endsWithUs } from '#builder/host/ends-with-us.ts';
-import { readMounts } from '#runtime/system/linux/mount-table.ts';
+import { readMounts } from '#runtime/system/linux/files/mount-table.ts';
 import { encodeJoinCode } from '#runtime/common/model/join-code.ts';
 import { engineProgram, programs32 } from './engine.ts';
 import { Lan, type LanHost } from './lan.ts';

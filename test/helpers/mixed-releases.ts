@@ -4,7 +4,7 @@ import path from 'node:path';
 import test from 'ava';
 import { execa } from 'execa';
 import { endsWithUs } from '#builder/host/ends-with-us.ts';
-import type { Status } from '#runtime/common/model/status.ts';
+import type { Status } from '#runtime/common/model/member/status.ts';
 import { script } from './job-scripts.ts';
 import { equallyFast, JUMBO_FRAMES, randomAddresses } from './jobs-room.ts';
 import { LabUnderTest } from './lab.ts';

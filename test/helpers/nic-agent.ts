@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
-import type { Check, NicStatus } from '#runtime/common/model/status.ts';
+import type { Check, NicStatus } from '#runtime/common/model/member/status.ts';
 import type { LanHost } from './lan.ts';
 import { bundledFixture } from './member-programs.ts';
 

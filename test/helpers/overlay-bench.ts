@@ -6,10 +6,10 @@ import type { ExecutionContext } from 'ava';
 import { PlumpError } from '#runtime/common/base/errors.ts';
 import { Listeners } from '#runtime/common/base/listeners.ts';
 import { makeLog } from '#runtime/common/base/log.ts';
-import { overlayAddress, overlayPrefix } from '#runtime/common/model/overlay-address.ts';
-import type { NicStatus } from '#runtime/common/model/status.ts';
+import { overlayAddress, overlayPrefix } from '#runtime/common/model/net/overlay-address.ts';
+import type { NicStatus } from '#runtime/common/model/member/status.ts';
 import { type Overlay, startOverlay } from '#runtime/network/overlay/overlay.ts';
-import type { RunCommand } from '#runtime/system/linux/run-command.ts';
+import type { RunCommand } from '#runtime/system/linux/process/run-command.ts';
 import { keysOf, newKeys } from '#runtime/network/overlay/linux/wireguard-keys.ts';
 import { VirtualClock } from './virtual-clock.ts';
 

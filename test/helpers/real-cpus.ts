@@ -2,8 +2,8 @@
 // github.com/archspec/archspec-json (tests/targets). Those files have no XSAVE layout, so it is derived from the flags.
 import { type CpuLevel, cpuLevelArgument } from '#builder/plan/cpu-level.ts';
 import { decodeCpuid } from '#runtime/system/linux/cpuid.ts';
-import type { CpuFacts } from '#runtime/common/model/cpu-compatibility.ts';
-import { CPU_FEATURES } from '#runtime/common/model/cpu-flags.ts';
+import type { CpuFacts } from '#runtime/common/model/cpu/cpu-compatibility.ts';
+import { CPU_FEATURES } from '#runtime/common/model/cpu/cpu-flags.ts';
 
 const COMMON = `fpu cx8 cmov mmx fxsr sse sse2 syscall nx rdtscp lm pni cx16 popcnt lahf_lm`;
 const FLAGS = {

@@ -1,5 +1,5 @@
 // Steps for the tests of roles, in a lab with a head, n1 and n2.
-import type { ControlResult, SettingsChange } from '#runtime/common/model/member-control.ts';
+import type { ControlResult, SettingsChange } from '#runtime/common/model/member/member-control.ts';
 import type { LabUnderTest } from './lab.ts';
 import { jobsOf } from './loops.ts';
 

@@ -4,9 +4,9 @@ import path from 'node:path';
 import { cacheFolder } from '#builder/cache/cache-folder.ts';
 import { hashFolder } from '#builder/cache/hash-files.ts';
 import { StepCache } from '#builder/cache/step-cache.ts';
-import type { DebianSource } from '#builder/host/debian-source.ts';
-import { cInputs, type CProgram, PREPROCESSOR_FLAGS, sourcesOf } from '#builder/steps/c-programs.ts';
-import { QUICKJS_UNITS, quickjsFlags } from '#builder/steps/make-engine.ts';
+import type { DebianSource } from '#builder/host/apt/debian-source.ts';
+import { cInputs, type CProgram, PREPROCESSOR_FLAGS, sourcesOf } from '#builder/steps/programs/c-programs.ts';
+import { QUICKJS_UNITS, quickjsFlags } from '#builder/steps/programs/make-engine.ts';
 import { compileC, type CompileOptions } from './compile-c.ts';
 import { REPORTS_DIRECTORY } from './sanitizer-settings.ts';
 

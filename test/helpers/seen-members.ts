@@ -1,6 +1,6 @@
 // Sample members and migrations for the monitoring examples in the docs and their tests.
 
-import type { NodeView } from '#runtime/common/model/member.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 
 const member = (name: string, number: number, more: Partial<NodeView>) =>
   ({ name, number, state: 'alive', self: false, cpus: 1, memoryMB: 1024, silentMs: 0, ...more }) as NodeView;

@@ -2,11 +2,11 @@
 import type { Clock } from '#runtime/common/base/clock.ts';
 import { Listeners } from '#runtime/common/base/listeners.ts';
 import { makeLog } from '#runtime/common/base/log.ts';
-import { PROTOCOL } from '#runtime/common/model/member.ts';
-import type { NicStatus } from '#runtime/common/model/status.ts';
+import { PROTOCOL } from '#runtime/common/model/member/member.ts';
+import type { NicStatus } from '#runtime/common/model/member/status.ts';
 import type { DiscoveryNicStats } from '#runtime/network/discovery/discovery-checks.ts';
 import { type Discovery, type SeenPeer, startDiscovery } from '#runtime/network/discovery/discovery.ts';
-import { openDeviceSocket } from '#runtime/system/linux/device-socket.ts';
+import { openDeviceSocket } from '#runtime/system/linux/net/device-socket.ts';
 import { newKeys } from '#runtime/network/overlay/linux/wireguard-keys.ts';
 import type { Lan, LanHost } from './lan.ts';
 

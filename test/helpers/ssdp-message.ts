@@ -1,5 +1,5 @@
 // Builds signed SSDP messages for tests.
-import { PROTOCOL } from '#runtime/common/model/member.ts';
+import { PROTOCOL } from '#runtime/common/model/member/member.ts';
 import { SERVICE } from '#runtime/network/discovery/wire/announcement.ts';
 import { sign } from '#runtime/network/discovery/wire/signature.ts';
 

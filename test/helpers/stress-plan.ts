@@ -1,6 +1,6 @@
 // Members and plans for the tests of `plumpos stress`.
 import { planStress, type StressPlan } from '#runtime/tools/commands/stress/plan.ts';
-import type { NodeView } from '#runtime/common/model/member.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 
 /** A living node with one CPU. Number 1 is the member on which the command runs. */
 export function stressNode(number: number, more: Partial<NodeView> = {}): NodeView {

@@ -3,8 +3,8 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { cacheFolder } from '#builder/cache/cache-folder.ts';
-import { AptRoot } from '#builder/host/apt-root.ts';
-import { environmentSources } from '#builder/host/debian-sources.ts';
+import { AptRoot } from '#builder/host/apt/apt-root.ts';
+import { environmentSources } from '#builder/host/apt/debian-sources.ts';
 
 export async function upstreamTarball(name: string, suite = 'bookworm'): Promise<string> {
   const cache = cacheFolder(process.env);

@@ -1,5 +1,5 @@
 // Starts the real web server for tests, on loopback and a free port.
-import { runVerb } from '#runtime/tools/commands/run.ts';
+import { runVerb } from '#runtime/tools/commands/jobs/run.ts';
 import { pageFiles } from '#runtime/tools/web/page-files.ts';
 import { startWebServer, type WebServer, type WebServerOptions } from '#runtime/tools/web/server.ts';
 import type { WebCluster } from '#runtime/tools/web/web-cluster.ts';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
-import type { JobView } from '#runtime/common/model/job.ts';
+import type { JobView } from '#runtime/common/model/job/job.ts';
 import { HomeRig } from '../helpers/home-room.ts';
 
 let rig: HomeRig;

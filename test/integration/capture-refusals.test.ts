@@ -4,8 +4,8 @@ import { chmodSync, chownSync, copyFileSync, readFileSync, writeFileSync } from 
 import test from 'ava';
 import { step } from '#runtime/policy/capture/core/step.ts';
 import { inspect } from '#runtime/policy/capture/inspect.ts';
-import { readStat } from '#runtime/system/linux/process-state.ts';
-import type { ProcessView } from '#runtime/common/model/process.ts';
+import { readStat } from '#runtime/system/linux/process/process-state.ts';
+import type { ProcessView } from '#runtime/common/model/job/process.ts';
 import { HomeRig } from '../helpers/home-room.ts';
 import { afterCount, capture, isDeputy, PlainProcess, until } from '../helpers/plain-process.ts';
 import { countAfter, UNCAPTURABLE, USER, WAIT_FOR_STOP } from '../helpers/uncapturable.ts';

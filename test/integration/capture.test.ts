@@ -1,7 +1,7 @@
 // Captures ordinary processes on a single member, and checks that they and their shells notice nothing.
 import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import { readStat } from '#runtime/system/linux/process-state.ts';
+import { readStat } from '#runtime/system/linux/process/process-state.ts';
 import { HomeRig } from '../helpers/home-room.ts';
 import {
   afterCount,

@@ -6,7 +6,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
 import { continueTasks } from '#runtime/jobs/host/tasks/continue-tasks.ts';
 import type { Guest } from '#runtime/jobs/host/guest.ts';
-import { readTask } from '#runtime/system/linux/task-facts.ts';
+import { readTask } from '#runtime/system/linux/process/task-facts.ts';
 
 const ROUNDS = 10;
 

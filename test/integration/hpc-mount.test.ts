@@ -2,8 +2,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import { closeHpcMount, openHpcMount } from '#runtime/system/linux/hpc-mount.ts';
-import { readMounts } from '#runtime/system/linux/mount-table.ts';
+import { closeHpcMount, openHpcMount } from '#runtime/system/linux/files/hpc-mount.ts';
+import { readMounts } from '#runtime/system/linux/files/mount-table.ts';
 
 test('/run/hpc is a small file system that is removed completely, even after an agent was killed', (t) => {
   const parent = mkdtempSync(path.join(tmpdir(), 'plumpos-hpc-'));

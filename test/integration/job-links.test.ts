@@ -5,8 +5,8 @@ import { setTimeout as wait } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { JobLinks } from '#runtime/jobs/job/linux/job-links.ts';
 import { isNetworkUnused } from '#runtime/jobs/job/linux/unused-network.ts';
-import { openNamespace, removeNamespace } from '#runtime/system/linux/netns.ts';
-import { runCommand } from '#runtime/system/linux/run-command.ts';
+import { openNamespace, removeNamespace } from '#runtime/system/linux/net/netns.ts';
+import { runCommand } from '#runtime/system/linux/process/run-command.ts';
 
 const ADDRESS = '198.18.0.7';
 

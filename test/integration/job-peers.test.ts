@@ -3,12 +3,12 @@ import { createServer } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { JobLinks } from '#runtime/jobs/job/linux/job-links.ts';
-import { nftProgram } from '#runtime/system/linux/nft.ts';
-import { openNamespace } from '#runtime/system/linux/netns.ts';
+import { nftProgram } from '#runtime/system/linux/net/nft.ts';
+import { openNamespace } from '#runtime/system/linux/net/netns.ts';
 import { connectInside, listenInside } from '#runtime/network/overlay/linux/namespace-sockets.ts';
 import { HOME_EXIT, setFilter } from '#runtime/network/overlay/linux/overlay-filter.ts';
 import { OverlayFirewall } from '#runtime/network/overlay/linux/overlay-firewall.ts';
-import type { RunCommand } from '#runtime/system/linux/run-command.ts';
+import type { RunCommand } from '#runtime/system/linux/process/run-command.ts';
 import { Lan, type LanHost } from '../helpers/lan.ts';
 import { testTools } from '../helpers/test-tools.ts';
 

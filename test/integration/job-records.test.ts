@@ -1,7 +1,7 @@
 // What `plumpos wait`, `plumpos history` and a batch tell about real jobs after their end.
 import test from 'ava';
 import type { HistoryEnd } from '#runtime/common/model/history.ts';
-import type { JobView } from '#runtime/common/model/job.ts';
+import type { JobView } from '#runtime/common/model/job/job.ts';
 import { HomeRig } from '../helpers/home-room.ts';
 
 const [USER, OTHER] = [1234, 1235];

@@ -7,7 +7,7 @@ import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
-import { openNamespace, removeNamespace } from '#runtime/system/linux/netns.ts';
+import { openNamespace, removeNamespace } from '#runtime/system/linux/net/netns.ts';
 import { JobRig } from '../helpers/job-room.ts';
 
 const USER = 1235;

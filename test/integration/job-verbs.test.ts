@@ -8,7 +8,7 @@ import path from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
 import type { PhaseRun } from '#runtime/tools/commands/prove/run-loops.ts';
-import type { JobView } from '#runtime/common/model/job.ts';
+import type { JobView } from '#runtime/common/model/job/job.ts';
 import { HomeRig } from '../helpers/home-room.ts';
 import { bundledRuntime } from '../helpers/member-programs.ts';
 

@@ -1,7 +1,7 @@
 // Tests `plumpos mon` and the query commands of `plumpos ctl` on a single member.
 
 import test from 'ava';
-import type { NodeView } from '#runtime/common/model/member.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { HomeRig } from '../helpers/home-room.ts';
 
 let rig: HomeRig;

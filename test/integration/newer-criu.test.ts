@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import { fetchNewerCriu, newerCriuSources } from '#builder/steps/newer-criu.ts';
+import { fetchNewerCriu, newerCriuSources } from '#builder/steps/programs/newer-criu.ts';
 
 /** Fetches from a mirror that has no suites. */
 async function fetchFromEmptyMirror(imageCriu: string) {

@@ -1,10 +1,10 @@
 // A 32-bit node has no nft and sends its rules to the kernel itself. The result must be what nft makes of them.
 import test, { type ExecutionContext } from 'ava';
 import { NAME_RULES } from '#runtime/jobs/job/linux/job-names.ts';
-import { type Nft, nftProgram } from '#runtime/system/linux/nft.ts';
-import { runNftDirect } from '#runtime/system/linux/nftables/nft-direct.ts';
-import { expandLists } from '#runtime/system/linux/nftables/rules.ts';
-import type { RunCommand } from '#runtime/system/linux/run-command.ts';
+import { type Nft, nftProgram } from '#runtime/system/linux/net/nft.ts';
+import { runNftDirect } from '#runtime/system/linux/net/nftables/nft-direct.ts';
+import { expandLists } from '#runtime/system/linux/net/nftables/rules.ts';
+import type { RunCommand } from '#runtime/system/linux/process/run-command.ts';
 import { setFilter } from '#runtime/network/overlay/linux/overlay-filter.ts';
 import { OverlayFirewall } from '#runtime/network/overlay/linux/overlay-firewall.ts';
 import { Lan } from '../helpers/lan.ts';

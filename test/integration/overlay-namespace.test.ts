@@ -8,14 +8,14 @@ import path from 'node:path';
 import test from 'ava';
 import { systemClock } from '#runtime/common/base/clock.ts';
 import { makeLog } from '#runtime/common/base/log.ts';
-import { FILE_PORTS, PORTS } from '#runtime/common/model/ports.ts';
+import { FILE_PORTS, PORTS } from '#runtime/common/model/net/ports.ts';
 import { startOverlay } from '#runtime/network/overlay/overlay.ts';
 import { connectInside, listenInside, udpInside } from '#runtime/network/overlay/linux/namespace-sockets.ts';
-import { openNamespace, removeNamespace } from '#runtime/system/linux/netns.ts';
-import { nftProgram } from '#runtime/system/linux/nft.ts';
+import { openNamespace, removeNamespace } from '#runtime/system/linux/net/netns.ts';
+import { nftProgram } from '#runtime/system/linux/net/nft.ts';
 import { setFilter } from '#runtime/network/overlay/linux/overlay-filter.ts';
 import { OverlayFirewall } from '#runtime/network/overlay/linux/overlay-firewall.ts';
-import { type RunCommand, runCommand } from '#runtime/system/linux/run-command.ts';
+import { type RunCommand, runCommand } from '#runtime/system/linux/process/run-command.ts';
 import { Lan, type LanHost } from '../helpers/lan.ts';
 import { testTools } from '../helpers/test-tools.ts';
 

@@ -1,7 +1,7 @@
 // Tests the queue with real deputies and real CPU measurements, on a single member whose balancer sees one CPU.
 import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
-import type { JobView } from '#runtime/common/model/job.ts';
+import type { JobView } from '#runtime/common/model/job/job.ts';
 import { HomeRig } from '../helpers/home-room.ts';
 
 /** Computes until the file `stop` exists. */

@@ -1,6 +1,6 @@
 // Tests `plumpos rsh` with a real agent on a single member.
 import test from 'ava';
-import type { NodeView } from '#runtime/common/model/member.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { HomeRig } from '../helpers/home-room.ts';
 
 let rig: HomeRig;

@@ -8,8 +8,8 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { AptRoot } from '#builder/host/apt-root.ts';
-import { fetchSource } from '#builder/steps/fetch-source.ts';
+import { AptRoot } from '#builder/host/apt/apt-root.ts';
+import { fetchSource } from '#builder/steps/records/fetch-source.ts';
 
 /** The files and contents that the archive's index lists for each package. */
 const LISTED = {

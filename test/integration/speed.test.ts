@@ -2,10 +2,10 @@ import { spawn } from 'node:child_process';
 import path from 'node:path';
 import test from 'ava';
 import { endsWithUs } from '#builder/host/ends-with-us.ts';
-import type { Rates, SpeedView } from '#runtime/common/model/speed.ts';
+import type { Rates, SpeedView } from '#runtime/common/model/cpu/speed.ts';
 import { calibrate } from '#runtime/policy/balance/linux/calibrate.ts';
 import { readCpus } from '#runtime/system/linux/cpu-topology.ts';
-import { runCommand } from '#runtime/system/linux/run-command.ts';
+import { runCommand } from '#runtime/system/linux/process/run-command.ts';
 import { HomeRig } from '../helpers/home-room.ts';
 import { nativePrograms } from '../helpers/member-programs.ts';
 

@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram';
 import { setTimeout as sleep } from 'node:timers/promises';
 import test from 'ava';
 import { SERVICE } from '#runtime/network/discovery/wire/announcement.ts';
-import { openDeviceSocket } from '#runtime/system/linux/device-socket.ts';
+import { openDeviceSocket } from '#runtime/system/linux/net/device-socket.ts';
 import { deriveKey } from '#runtime/common/model/derive-key.ts';
 import { Lan } from '../helpers/lan.ts';
 import { member, OURS } from '../helpers/ssdp-member.ts';

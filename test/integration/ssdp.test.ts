@@ -8,7 +8,7 @@ import test from 'ava';
 import { systemClock } from '#runtime/common/base/clock.ts';
 import { deriveKey } from '#runtime/common/model/derive-key.ts';
 import { MAX_READ } from '#runtime/network/discovery/wire/flood-guard.ts';
-import { openDeviceSocket } from '#runtime/system/linux/device-socket.ts';
+import { openDeviceSocket } from '#runtime/system/linux/net/device-socket.ts';
 import { Lan, type LanHost } from '../helpers/lan.ts';
 import { member, OURS, SPEED, SsdpMember, THEIRS } from '../helpers/ssdp-member.ts';
 import { announcementLines, signedMessage } from '../helpers/ssdp-message.ts';

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { PlumpError } from '#runtime/common/base/errors.ts';
 import { PATHS } from '#runtime/common/model/paths.ts';
-import { STANDARD_SPEED } from '#runtime/common/model/speed.ts';
+import { STANDARD_SPEED } from '#runtime/common/model/cpu/speed.ts';
 import { headImage } from '../head/head-image.ts';
 import { MASKED_UNITS } from '../head/packages.ts';
 import { dnsmasqConfig } from '../infra/dnsmasq-config.ts';

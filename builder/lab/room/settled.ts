@@ -2,7 +2,7 @@
 
 import { setTimeout as wait } from 'node:timers/promises';
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import type { NodeView } from '#runtime/common/model/member.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { PATHS } from '#runtime/common/model/paths.ts';
 import type { Machine } from './machine.ts';
 import type { Lab } from './room.ts';

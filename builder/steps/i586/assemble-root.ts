@@ -6,9 +6,9 @@ import type { CrossTools } from '../../host/cross-tools.ts';
 import type { RootTree } from '../../plan/root-tree.ts';
 import { addApplets, addNativePrograms, addOwnFiles, emptyRoot } from '../assemble-root.ts';
 import { type BuildContext, made } from '../build-context.ts';
-import { bundledPackages } from '../bundle-runtime.ts';
-import { addCommon, licenceFileOf } from '../licences.ts';
-import type { Engine } from '../make-engine.ts';
+import { bundledPackages } from '../programs/bundle-runtime.ts';
+import { addCommon, licenceFileOf } from '../records/licences.ts';
+import type { Engine } from '../programs/make-engine.ts';
 import type { CompiledSource } from './compile-userland.ts';
 
 /** Everything that was compiled for the root file system. */

@@ -4,7 +4,7 @@ import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import type { StepCache, StepResult } from '../../cache/step-cache.ts';
 import { CROSS_SUITE, type CrossOptions, type CrossTools } from '../../host/cross-tools.ts';
-import { type DebianSource, debianSource } from '../../host/debian-source.ts';
+import { type DebianSource, debianSource } from '../../host/apt/debian-source.ts';
 
 /** How one source package is compiled. */
 interface Recipe {

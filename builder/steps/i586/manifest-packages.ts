@@ -2,11 +2,11 @@
 import type { ManifestPackage } from '#runtime/common/model/manifest.ts';
 import type { DebReference } from '../../formats/print-uris.ts';
 import { CROSS_SUITE } from '../../host/cross-tools.ts';
-import type { DebianSource } from '../../host/debian-source.ts';
+import type { DebianSource } from '../../host/apt/debian-source.ts';
 import { type BuildContext, type KernelPart, made } from '../build-context.ts';
-import { bundledPackages } from '../bundle-runtime.ts';
-import { kernelPackages } from '../manifest-packages.ts';
-import { debianPackage, loaderPackages, npmPackages } from '../source-packages.ts';
+import { bundledPackages } from '../programs/bundle-runtime.ts';
+import { kernelPackages } from '../records/manifest-packages.ts';
+import { debianPackage, loaderPackages, npmPackages } from '../records/source-packages.ts';
 import { BIOS_LOADERS, type CompiledParts, CROSS_LIBGCC } from './assemble-root.ts';
 import { KERNEL_SOURCE } from './compile-kernel.ts';
 

@@ -5,13 +5,13 @@ import { VERSION } from '../../common/base/version.ts';
 import type { HpcFacts, HpcGuest } from './core/hpc-files.ts';
 import type { HpcJob } from './core/job-files.ts';
 import { type Job, moveOf } from '../../jobs/job/core/job.ts';
-import { LOCKED } from '../../jobs/home/core/placement.ts';
-import { NO_MASK } from '../../common/model/job-mask.ts';
+import { LOCKED } from '../../jobs/home/core/start/placement.ts';
+import { NO_MASK } from '../../common/model/job/job-mask.ts';
 import type { Guest } from '../../jobs/host/guest.ts';
 import { UsageCache } from '../../jobs/host/resources/usage-cache.ts';
 import type { SettingsFile } from '../../policy/settings/job-settings.ts';
-import type { Jobs } from '../jobs.ts';
-import type { NodeView } from '../../common/model/member.ts';
+import type { Jobs } from '../jobs/jobs.ts';
+import type { NodeView } from '../../common/model/member/member.ts';
 import { hasEnded, isSettled } from '../../jobs/job/core/job-state.ts';
 
 export interface FactsDeps {

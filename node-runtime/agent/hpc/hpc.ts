@@ -5,7 +5,7 @@ import { messageOf, PlumpError } from '../../common/base/errors.ts';
 import { pollAfter } from '../../common/base/paced-polls.ts';
 import { type HpcFacts, hpcFiles, type HpcRequest, hpcRequest } from './core/hpc-files.ts';
 import type { JobPolicyChange } from '../../jobs/home/core/job-policy.ts';
-import type { SweepReport } from '../../common/model/job.ts';
+import type { SweepReport } from '../../common/model/job/job.ts';
 import { HpcDirectory } from './hpc-directory.ts';
 
 /** The operations that a write can trigger. They are the same as those behind the commands. */

@@ -1,13 +1,13 @@
 // Starts the /run/hpc service on this machine.
 import type { Clock } from '../../common/base/clock.ts';
 import { PATHS } from '../../common/model/paths.ts';
-import { closeHpcMount, openHpcMount } from '../../system/linux/hpc-mount.ts';
+import { closeHpcMount, openHpcMount } from '../../system/linux/files/hpc-mount.ts';
 import type { EventRing } from '../../common/events/events.ts';
 import type { SettingsFile } from '../../policy/settings/job-settings.ts';
-import type { Jobs } from '../jobs.ts';
+import type { Jobs } from '../jobs/jobs.ts';
 import { Hpc, type HpcActions } from './hpc.ts';
 import { HpcFactsSource } from './hpc-facts.ts';
-import type { NodeView } from '../../common/model/member.ts';
+import type { NodeView } from '../../common/model/member/member.ts';
 
 export interface StartHpcDeps {
   running(): Jobs | undefined;

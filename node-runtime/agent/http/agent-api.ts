@@ -1,14 +1,14 @@
 // The interface between the agent's services and its local HTTP API (docs/api.md).
-import type { ControlRequest, ControlResult } from '../../common/model/member-control.ts';
-import type { NodeView } from '../../common/model/member.ts';
-import type { PowerApi } from '../../common/model/power.ts';
-import type { Phase, Status } from '../../common/model/status.ts';
+import type { ControlRequest, ControlResult } from '../../common/model/member/member-control.ts';
+import type { NodeView } from '../../common/model/member/member.ts';
+import type { PowerApi } from '../../common/model/member/power.ts';
+import type { Phase, Status } from '../../common/model/member/status.ts';
 import type { EventRing } from '../../common/events/events.ts';
 import type { History } from '../../policy/history/history.ts';
 import type { ListedMounts } from '../../jobs/home-services/listed-mounts.ts';
 import type { Shares } from '../../jobs/mfs/shares.ts';
 import type { Submissions } from '../../policy/submissions/submissions.ts';
-import type { JobsApi } from '../jobs-api.ts';
+import type { JobsApi } from '../jobs/jobs-api.ts';
 import type { Speed } from '../../policy/balance/speed.ts';
 
 /** The state and operations that the agent offers to local clients. */

@@ -1,6 +1,6 @@
 // The routes of the local HTTP API for checkpoints. `plumpos resume` uses run.sock instead, as `plumpos run` does.
 import { boolean, integer, object, optional } from '../../common/base/decoder.ts';
-import { checkpointIdText } from '../../common/model/checkpoint.ts';
+import { checkpointIdText } from '../../common/model/job/checkpoint.ts';
 import { decodeBody, requireUid } from './request-input.ts';
 import type { Route } from './routes.ts';
 

@@ -1,6 +1,6 @@
 // The routes of the local HTTP API for jobs, ordinary processes, guests and `plumpos ctl`.
 import { boolean, choice, integer, list, object, optional, text } from '../../common/base/decoder.ts';
-import { JOB_HINTS } from '../../common/model/job.ts';
+import { JOB_HINTS } from '../../common/model/job/job.ts';
 import { decodeBody, requireUid } from './request-input.ts';
 import type { Route } from './routes.ts';
 

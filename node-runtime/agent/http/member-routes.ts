@@ -1,6 +1,6 @@
 // The routes of the local HTTP API that read and change the settings of other members.
 import { PlumpError } from '../../common/base/errors.ts';
-import { type ControlRequest, decodeControlRequest } from '../../common/model/member-control.ts';
+import { type ControlRequest, decodeControlRequest } from '../../common/model/member/member-control.ts';
 import { decodeBody } from './request-input.ts';
 import type { Route } from './routes.ts';
 

@@ -1,6 +1,6 @@
 // Renders the response of GET /metrics.
 import { metric } from '../../common/base/prometheus.ts';
-import type { MemberState } from '../../common/model/member.ts';
+import type { MemberState } from '../../common/model/member/member.ts';
 import type { AgentApi } from './agent-api.ts';
 
 const STATES: readonly MemberState[] = ['alive', 'suspect', 'dead', 'left', 'incompatible'];

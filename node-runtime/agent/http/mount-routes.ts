@@ -1,5 +1,5 @@
 // The routes of the local HTTP API for the caller's own list of FUSE and network mounts.
-import { decodeMountsChange } from '../../common/model/listed-mounts.ts';
+import { decodeMountsChange } from '../../common/model/job/listed-mounts.ts';
 import { decodeBody, requireUid } from './request-input.ts';
 import type { Route } from './routes.ts';
 

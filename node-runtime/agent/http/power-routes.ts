@@ -1,5 +1,5 @@
 // The routes of the local HTTP API that switch nodes off, reboot them and wake them.
-import { decodePowerRequest, decodeWakeRequest } from '../../common/model/power.ts';
+import { decodePowerRequest, decodeWakeRequest } from '../../common/model/member/power.ts';
 import { decodeBody } from './request-input.ts';
 import type { Route } from './routes.ts';
 

@@ -2,7 +2,7 @@
 import type { ServerResponse } from 'node:http';
 import type { Decoder } from '../../common/base/decoder.ts';
 import { PlumpError } from '../../common/base/errors.ts';
-import { type PeerCredentials, peerCredentials } from '../../system/linux/peer-credentials.ts';
+import { type PeerCredentials, peerCredentials } from '../../system/linux/net/peer-credentials.ts';
 
 export function callerOf({ socket }: ServerResponse): PeerCredentials {
   const peer = socket === null ? undefined : peerCredentials(socket);

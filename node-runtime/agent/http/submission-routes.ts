@@ -1,7 +1,7 @@
 // The routes of the local HTTP API for the caller's store of detached sweeps and Slurm jobs.
 import { integer, object } from '../../common/base/decoder.ts';
 import { PlumpError } from '../../common/base/errors.ts';
-import { MAX_ARRAY_JOBS } from '../../common/model/submission.ts';
+import { MAX_ARRAY_JOBS } from '../../common/model/job/submission.ts';
 import type { AgentApi } from './agent-api.ts';
 import { callerOf, decodeBody, requireUid } from './request-input.ts';
 import type { Route } from './routes.ts';

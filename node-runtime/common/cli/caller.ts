@@ -1,4 +1,4 @@
-// Reads what the launchers saved about the caller of a command. jobs/home/native/plumpos/caller.h explains the variables.
+// Reads what the launchers saved about the caller of a command. jobs/home/native/plumpos/command/caller.h explains the variables.
 import { constants } from 'node:os';
 import type { Io } from './verb.ts';
 

@@ -1,4 +1,4 @@
-// Reports a plumpos.config.json that is not trusted. jobs/home/native/plumpos/ignored-config.c uses the same words.
+// Reports a plumpos.config.json that is not trusted. jobs/home/native/plumpos/command/ignored-config.c uses the same words.
 import { withoutControls } from '../base/controls.ts';
 import { PlumpError } from '../base/errors.ts';
 import { C_CONSTANTS } from '../model/c-constants.ts';

@@ -1,4 +1,4 @@
-// Reads a small file that another user may have planted. jobs/home/native/plumpos/owned-file.c does the same.
+// Reads a small file that another user may have planted. jobs/home/native/plumpos/command/owned-file.c does the same.
 import { closeSync, constants, fstatSync, lstatSync, openSync, readSync, type Stats, statSync } from 'node:fs';
 import type { Io } from './verb.ts';
 

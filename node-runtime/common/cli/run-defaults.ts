@@ -1,4 +1,4 @@
-// Parses the defaults of `run` for jobs/home/native/plumpos/config.c, which has read plumpos.config.json as the caller.
+// Parses the defaults of `run` for jobs/home/native/plumpos/command/config.c, which has read plumpos.config.json as the caller.
 import { withoutControls } from '../base/controls.ts';
 import { decodeText } from '../base/decode-text.ts';
 import { isJsonObject, propertyKey, scanJson } from '../base/json-lines.ts';

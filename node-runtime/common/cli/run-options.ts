@@ -1,5 +1,5 @@
-// The options of `plumpos run`. The table of jobs/home/native/plumpos/options.c is generated from them.
-import { CPU_LEVELS } from '../model/architecture.ts';
+// The options of `plumpos run`. The table of jobs/home/native/plumpos/command/options.c is generated from them.
+import { CPU_LEVELS } from '../model/cpu/architecture.ts';
 import type { OptionSpec } from './options.ts';
 
 export interface RunOption extends OptionSpec {

@@ -1,5 +1,5 @@
 // The user's list of directories in which anybody's plumpos.config.json is obeyed, like git's safe.directory.
-// jobs/home/native/plumpos/safe-directories.c does the same.
+// jobs/home/native/plumpos/command/safe-directories.c does the same.
 import { realpathSync } from 'node:fs';
 import { readOwnedFile } from './owned-file.ts';
 import type { Io } from './verb.ts';

@@ -1,7 +1,7 @@
 // Draws the bar chart of the members that `mon` and a node's screen show.
 import { withoutControls } from '../base/controls.ts';
 import { durationText } from '../base/duration.ts';
-import { type NodeView, isLiving } from '../model/member.ts';
+import { type NodeView, isLiving } from '../model/member/member.ts';
 
 /** The quantities that a bar can show. */
 export const BAR_KINDS = ['load', 'speed', 'memory', 'utilisation'] as const;

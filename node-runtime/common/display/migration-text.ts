@@ -1,5 +1,5 @@
 // The wording of a member's migration status, shared by `plumpos status`, `plumpos join` and the event log.
-import type { MigrationStatus } from '../model/status.ts';
+import type { MigrationStatus } from '../model/member/status.ts';
 
 /** Returns a phrase that follows the word "migration". */
 export function migrationText({ state, criu, reason }: MigrationStatus): string {

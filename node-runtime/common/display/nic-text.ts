@@ -1,5 +1,5 @@
 // Describes the state of a NIC for users.
-import type { NicStatus } from '../model/status.ts';
+import type { NicStatus } from '../model/member/status.ts';
 
 const TEXTS: Readonly<Record<string, string>> = {
   'no-link': 'no cable',

@@ -1,8 +1,8 @@
 // The values on which the C programs and the TypeScript must agree. The compiler gets each one as a macro of this name.
-import { HOMEFS_TYPE, INODE_BITS, MAX_EXTRAS, MAX_FORWARDED_PORTS, MAX_PID } from './job-spec.ts';
+import { HOMEFS_TYPE, INODE_BITS, MAX_EXTRAS, MAX_FORWARDED_PORTS, MAX_PID } from './job/job-spec.ts';
 import { MAX_SHARES, MFS } from './mfs.ts';
 import { PATHS } from './paths.ts';
-import { FILE_PORTS, PORTS } from './ports.ts';
+import { FILE_PORTS, PORTS } from './net/ports.ts';
 
 export const C_CONSTANTS = {
   RUN_DIR: PATHS.run,

@@ -1,5 +1,5 @@
 // The records of a head's history, as the local API reports them. Times are milliseconds since 1970.
-import type { JobOutcome } from './job.ts';
+import type { JobOutcome } from './job/job.ts';
 
 /**
  * One member in a sample. `load` is openMosix's, `utilisation` is a percentage of all its CPUs, and the peaks are the

@@ -1,9 +1,9 @@
 // The names, shared directories and calls of /mfs, the file system that shows other members' files
 // (docs/internals/files.md).
 import { boolean, type Decoded, list, object, optional, text, tuple } from '../base/decoder.ts';
-import { decodeGuestRef, type GuestRef } from './guest.ts';
-import { decodeJobUser, overlayAddressText } from './job-spec.ts';
-import type { MemberCall } from './member-api.ts';
+import { decodeGuestRef, type GuestRef } from './job/guest.ts';
+import { decodeJobUser, overlayAddressText } from './job/job-spec.ts';
+import type { MemberCall } from './member/member-api.ts';
 import { PATHS } from './paths.ts';
 
 export const MFS = {

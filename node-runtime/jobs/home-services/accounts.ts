@@ -1,8 +1,8 @@
 // Looks up a user's account. A job cannot reach a directory service, such as LDAP or sssd, so it gets the answers.
 import type { Clock } from '../../common/base/clock.ts';
 import type { Log } from '../../common/base/log.ts';
-import { readBytes } from '../../system/linux/read-text.ts';
-import { type HomeMount, type JobUser, MAX_TEXT_BYTES, userKey } from '../../common/model/job-spec.ts';
+import { readBytes } from '../../system/linux/files/read-text.ts';
+import { type HomeMount, type JobUser, MAX_TEXT_BYTES, userKey } from '../../common/model/job/job-spec.ts';
 import { EntryCache } from './entry-cache.ts';
 import { entriesOf, type Entry } from './linux/getent.ts';
 

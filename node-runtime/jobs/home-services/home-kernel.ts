@@ -3,7 +3,7 @@ import path from 'node:path';
 import type { Clock } from '../../common/base/clock.ts';
 import type { Log } from '../../common/base/log.ts';
 import type { JobNetwork } from '../job/linux/job-network.ts';
-import type { HomeKernel } from '../../common/model/guest-ops.ts';
+import type { HomeKernel } from '../../common/model/job/guest-ops.ts';
 import { FileServers } from './file-servers.ts';
 import { exitCommand, HomeNetwork } from './home-network.ts';
 import { ExitForwards } from './linux/exit-forwards.ts';

@@ -2,7 +2,7 @@
 import { messageOf, PlumpError } from '../../common/base/errors.ts';
 import type { Log } from '../../common/base/log.ts';
 import { SerialQueue } from '../../common/base/serial-queue.ts';
-import type { PublishedPort, RouteTarget } from '../../common/model/guest-ops.ts';
+import type { PublishedPort, RouteTarget } from '../../common/model/job/guest-ops.ts';
 import type { ExitForwards } from './linux/exit-forwards.ts';
 import { isVeth, type JobLinks } from '../job/linux/job-links.ts';
 import { HOME_EXIT } from '../../network/overlay/linux/overlay-filter.ts';

@@ -1,8 +1,8 @@
 // Decides which mounts a new job has.
 import type { Clock } from '../../common/base/clock.ts';
 import type { Log } from '../../common/base/log.ts';
-import type { ChosenMounts, HomeKernel } from '../../common/model/guest-ops.ts';
-import type { HomeMount, JobUser } from '../../common/model/job-spec.ts';
+import type { ChosenMounts, HomeKernel } from '../../common/model/job/guest-ops.ts';
+import type { HomeMount, JobUser } from '../../common/model/job/job-spec.ts';
 import { Accounts } from './accounts.ts';
 import { enter } from './linux/read-home-mounts.ts';
 import type { ListedMounts } from './listed-mounts.ts';

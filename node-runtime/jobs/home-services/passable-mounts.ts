@@ -3,9 +3,9 @@ import { statSync } from 'node:fs';
 import path from 'node:path';
 import type { Clock } from '../../common/base/clock.ts';
 import { emptyMounts, isWithin, parentOf, passableMounts } from '../job/core/home-mounts.ts';
-import type { UnfollowedMount } from '../../common/model/guest-ops.ts';
-import type { HomeMount, JobUser } from '../../common/model/job-spec.ts';
-import { checkFileAccess } from '../../system/linux/access-check.ts';
+import type { UnfollowedMount } from '../../common/model/job/guest-ops.ts';
+import type { HomeMount, JobUser } from '../../common/model/job/job-spec.ts';
+import { checkFileAccess } from '../../system/linux/files/access-check.ts';
 
 /** Each check starts a process, so a result is kept for this long, unless a directory on the way changes. */
 const CACHE_TTL_MS = 60_000;

@@ -1,8 +1,8 @@
 // Lets a bind mount of home use the volume of the mount that contains its source.
 import { lstatSync, type BigIntStats } from 'node:fs';
 import { isServed } from '../job/core/home-mounts.ts';
-import { mountsAtLastChange } from '../../system/linux/mount-table.ts';
-import type { FileAccess, HomeMount } from '../../common/model/job-spec.ts';
+import { mountsAtLastChange } from '../../system/linux/files/mount-table.ts';
+import type { FileAccess, HomeMount } from '../../common/model/job/job-spec.ts';
 import { type Bind, chooseBinds, possibleBinds, sourcePath } from './core/bind-mounts.ts';
 
 type Volumes = FileAccess['volumes'];

@@ -1,12 +1,12 @@
 // Collects the members that could host a job, with their current load, for placement and migration.
-import { is32Bit, NO_CRIU_ON_32_BIT } from '../../common/model/architecture.ts';
-import type { Candidate } from './core/placement.ts';
-import { criuTrouble } from '../../common/model/criu-trouble.ts';
+import { is32Bit, NO_CRIU_ON_32_BIT } from '../../common/model/cpu/architecture.ts';
+import type { Candidate } from './core/start/placement.ts';
+import { criuTrouble } from '../../common/model/member/criu-trouble.ts';
 import { type Job, moveOf } from '../job/core/job.ts';
-import { registerTrouble } from '../../common/model/cpu-compatibility.ts';
-import type { MemberLoad } from '../../common/model/guest.ts';
-import type { NodeView } from '../../common/model/member.ts';
-import { homeRoleBlocker } from '../../common/model/roles.ts';
+import { registerTrouble } from '../../common/model/cpu/cpu-compatibility.ts';
+import type { MemberLoad } from '../../common/model/job/guest.ts';
+import type { NodeView } from '../../common/model/member/member.ts';
+import { homeRoleBlocker } from '../../common/model/member/roles.ts';
 import { isStarting, isUnderWay } from '../job/core/job-state.ts';
 
 export interface CandidatesDeps {

@@ -2,9 +2,9 @@
 import { textOf } from '../../common/base/byte-text.ts';
 import type { Job, JobOptions } from '../job/core/job.ts';
 import { hasEnded } from '../job/core/job-state.ts';
-import type { UnfollowedMount } from '../../common/model/guest-ops.ts';
-import type { NodeView } from '../../common/model/member.ts';
-import { sameCpuBlocker } from '../../common/model/same-cpu.ts';
+import type { UnfollowedMount } from '../../common/model/job/guest-ops.ts';
+import type { NodeView } from '../../common/model/member/member.ts';
+import { sameCpuBlocker } from '../../common/model/cpu/same-cpu.ts';
 import { maskAllows } from './core/job-mask.ts';
 import { type HomeNeeds, WAL_REASON } from './home-needs.ts';
 

@@ -4,7 +4,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import { pollAfter } from '../../common/base/paced-polls.ts';
 import type { Home } from './core/home.ts';
 import { currentDeputy, type Job } from '../job/core/job.ts';
-import { processState } from '../../system/linux/process-state.ts';
+import { processState } from '../../system/linux/process/process-state.ts';
 import { hasEnded, isUnderWay } from '../job/core/job-state.ts';
 
 const POLL_INTERVAL_MS = 500;

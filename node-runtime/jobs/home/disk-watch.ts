@@ -3,7 +3,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import { messageOf } from '../../common/base/errors.ts';
 import type { Log } from '../../common/base/log.ts';
 import { pollAfter } from '../../common/base/paced-polls.ts';
-import type { MountEntry } from '../../system/linux/mount-table.ts';
+import type { MountEntry } from '../../system/linux/files/mount-table.ts';
 
 export interface DiskWatchDeps {
   /** Whether this home has jobs. Without jobs, umount flushes the disk itself. */

@@ -3,9 +3,9 @@ import { lstatSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { textOf } from '../../common/base/byte-text.ts';
 import { mountOf, touchedMounts } from '../job/core/home-mounts.ts';
-import type { UnfollowedMount } from '../../common/model/guest-ops.ts';
-import type { HomeMount } from '../../common/model/job-spec.ts';
-import { findClues } from './core/clues.ts';
+import type { UnfollowedMount } from '../../common/model/job/guest-ops.ts';
+import type { HomeMount } from '../../common/model/job/job-spec.ts';
+import { findClues } from './core/start/clues.ts';
 import { withFileOn } from './linux/file-on-mount.ts';
 import type { RunRequest } from './wire/decode.ts';
 

@@ -4,11 +4,11 @@ import path from 'node:path';
 import { PlumpError } from '../../common/base/errors.ts';
 import type { Job, JobOptions } from '../job/core/job.ts';
 import { hasEnded } from '../job/core/job-state.ts';
-import { readStat } from '../../system/linux/process-state.ts';
-import { readText } from '../../system/linux/read-text.ts';
+import { readStat } from '../../system/linux/process/process-state.ts';
+import { readText } from '../../system/linux/files/read-text.ts';
 import { PATHS } from '../../common/model/paths.ts';
 import type { Home } from './core/home.ts';
-import { IS_OUTER, isOuter, outerBlocker } from './core/outer-jobs.ts';
+import { IS_OUTER, isOuter, outerBlocker } from './core/start/outer-jobs.ts';
 import type { RunRequest } from './wire/decode.ts';
 
 const JOB_CGROUP = new RegExp(`^0::.*/${path.basename(PATHS.jobCgroups)}/([\\da-f]+)-(\\d+)$`, 'm');

@@ -4,8 +4,8 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:f
 import { open, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { writeError } from '../../common/base/write-error.ts';
-import { removeFile } from '../../system/linux/remove-file.ts';
-import { replaceFile } from '../../system/linux/replace-file.ts';
+import { removeFile } from '../../system/linux/files/remove-file.ts';
+import { replaceFile } from '../../system/linux/files/replace-file.ts';
 import { PATHS } from '../../common/model/paths.ts';
 import type { Journal } from './core/job-table.ts';
 import type { Job } from '../job/core/job.ts';

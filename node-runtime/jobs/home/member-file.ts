@@ -2,8 +2,8 @@
 import { boolean, integer, list, object, text } from '../../common/base/decoder.ts';
 import type { Log } from '../../common/base/log.ts';
 import { messageOf } from '../../common/base/errors.ts';
-import type { MemberMemory } from './core/host-liveness.ts';
-import { saveState, loadState } from '../../system/linux/state-file.ts';
+import type { MemberMemory } from './core/hosts/host-liveness.ts';
+import { saveState, loadState } from '../../system/linux/files/state-file.ts';
 
 const decode = list(object({ overlay: text(), macs: list(text()), booted: integer(), name: text(), left: boolean }));
 

@@ -4,10 +4,10 @@ import path from 'node:path';
 import { writeError } from '../../common/base/write-error.ts';
 import type { RelayTable } from './core/home-deps.ts';
 import type { Job } from '../job/core/job.ts';
-import { guestPaths } from '../../common/model/guest-paths.ts';
+import { guestPaths } from '../../common/model/job/guest-paths.ts';
 import { relayClose } from '../job/linux/relay-control.ts';
-import { removeFile } from '../../system/linux/remove-file.ts';
-import { replaceFile } from '../../system/linux/replace-file.ts';
+import { removeFile } from '../../system/linux/files/remove-file.ts';
+import { replaceFile } from '../../system/linux/files/replace-file.ts';
 import { endOf } from '../job/core/job-state.ts';
 
 /**

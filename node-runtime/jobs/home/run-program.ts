@@ -1,5 +1,5 @@
 // Validates a deputy's run request and turns it into a start request for the home.
-import { is32Bit } from '../../common/model/architecture.ts';
+import { is32Bit } from '../../common/model/cpu/architecture.ts';
 import { PlumpError } from '../../common/base/errors.ts';
 import type { HomeSettings } from './core/home-deps.ts';
 import { checkMask, maskOfNames } from './core/job-mask.ts';
@@ -8,24 +8,24 @@ import type { Home } from './core/home.ts';
 import type { JobOptions } from '../job/core/job.ts';
 import { jobLimits } from '../job/core/job-limits.ts';
 import type { StartAnswer } from './core/hooks.ts';
-import { findNode } from '../../common/model/find-node.ts';
-import type { HomeKernel, UnfollowedMount } from '../../common/model/guest-ops.ts';
-import { connectionsOf, type HomeMount, type JobSpec, MAX_MOUNTS, MAX_TASKS } from '../../common/model/job-spec.ts';
-import type { NodeView } from '../../common/model/member.ts';
+import { findNode } from '../../common/model/member/find-node.ts';
+import type { HomeKernel, UnfollowedMount } from '../../common/model/job/guest-ops.ts';
+import { connectionsOf, type HomeMount, type JobSpec, MAX_MOUNTS, MAX_TASKS } from '../../common/model/job/job-spec.ts';
+import type { NodeView } from '../../common/model/member/member.ts';
 import type { RunRequest } from './wire/decode.ts';
 import type { Caller } from './linux/caller.ts';
 import { homeNames } from '../job/linux/job-names.ts';
 import { readLimits, readNice } from '../job/linux/process-limits.ts';
 import { newToken } from '../../system/linux/new-token.ts';
-import { processState } from '../../system/linux/process-state.ts';
+import { processState } from '../../system/linux/process/process-state.ts';
 import { programRemarks } from './linux/program-remarks.ts';
 import { firstUserPort } from './linux/user-ports.ts';
 import type { JobMounts } from '../home-services/job-mounts.ts';
 import { allowedMembers, type DatabaseUsers, placeWithDatabases } from './database-placement.ts';
 import { findHomeNeeds, type NeedsContext } from './home-needs.ts';
 import type { Outer } from './inner-jobs.ts';
-import { inheritedMask } from './core/outer-jobs.ts';
-import type { StartRequest } from './core/new-job.ts';
+import { inheritedMask } from './core/start/outer-jobs.ts';
+import type { StartRequest } from './core/start/new-job.ts';
 import type { Say } from './run-server.ts';
 
 export interface RunDeps {

@@ -7,11 +7,11 @@ import { textOf } from '../../common/base/byte-text.ts';
 import { messageOf, PlumpError } from '../../common/base/errors.ts';
 import { runDefaultsOf } from '../../common/cli/run-defaults.ts';
 import { FAILURE_STATUS } from '../job/core/job.ts';
-import type { JobTotals } from '../../common/model/job.ts';
+import type { JobTotals } from '../../common/model/job/job.ts';
 import { canRewind } from './core/checkpoints/checkpoint-store.ts';
 import type { StartAnswer } from './core/hooks.ts';
 import type { FinalReport } from './core/job-records.ts';
-import { execStatus } from './core/launch.ts';
+import { execStatus } from './core/start/launch.ts';
 import {
   type DeputyRequest,
   decodeDeputyRequest,

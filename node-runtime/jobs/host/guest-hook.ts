@@ -1,7 +1,7 @@
 // The points at which a feature takes part in the start, the dump and the restore of a guest.
-import type { ShimRecord } from '../../system/linux/shim.ts';
-import type { DumpRecord, ImageTarget } from '../../common/model/guest.ts';
-import type { TaskStatus } from '../../common/model/task.ts';
+import type { ShimRecord } from '../../system/linux/process/shim.ts';
+import type { DumpRecord, ImageTarget } from '../../common/model/job/guest.ts';
+import type { TaskStatus } from '../../common/model/job/task.ts';
 import type { Guest } from './guest.ts';
 
 /** Returns the record of a dump with the feature's part. It throws to refuse the dump. */

@@ -6,8 +6,8 @@ import {
   decodeReservation,
   decodeStarted,
   jobIdText,
-} from '../../common/model/guest.ts';
-import { decodeJobSpec, overlayAddressText, tokenText } from '../../common/model/job-spec.ts';
+} from '../../common/model/job/guest.ts';
+import { decodeJobSpec, overlayAddressText, tokenText } from '../../common/model/job/job-spec.ts';
 
 /** What a restarted agent needs to know about a guest. The host saves it before it begins each step. */
 export const decodeGuestRecord = object({

@@ -1,5 +1,5 @@
 // Describes the guests of this host for their homes.
-import { controllersOf, type GuestView } from '../../common/model/guest.ts';
+import { controllersOf, type GuestView } from '../../common/model/job/guest.ts';
 import { usesMfs } from './files/mfs-blockers.ts';
 import { guardOf } from './guard/guard-state.ts';
 import type { Guest } from './guest.ts';

@@ -1,7 +1,7 @@
 // Gives each user of another home an id that no account on this node has, so that her files in scratch are her own.
 import { list, text } from '../../common/base/decoder.ts';
 import { PlumpError } from '../../common/base/errors.ts';
-import { readState, saveState } from '../../system/linux/state-file.ts';
+import { readState, saveState } from '../../system/linux/files/state-file.ts';
 import { C_CONSTANTS } from '../../common/model/c-constants.ts';
 
 /** The table lasts as long as the scratch directory, which is until the next boot. */

@@ -7,10 +7,10 @@ import { PlumpError } from '../../common/base/errors.ts';
 import { Listeners } from '../../common/base/listeners.ts';
 import type { Log } from '../../common/base/log.ts';
 import { writeError } from '../../common/base/write-error.ts';
-import { writeDurably } from '../../system/linux/durable.ts';
+import { writeDurably } from '../../system/linux/files/durable.ts';
 import { isWithin } from '../job/core/home-mounts.ts';
-import { loadState } from '../../system/linux/state-file.ts';
-import { tokenText } from '../../common/model/job-spec.ts';
+import { loadState } from '../../system/linux/files/state-file.ts';
+import { tokenText } from '../../common/model/job/job-spec.ts';
 import { decodeShares, MAX_SHARES, type Share, type ShareChange, SYSTEM_DIRECTORIES } from '../../common/model/mfs.ts';
 import { PATHS } from '../../common/model/paths.ts';
 

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf, PlumpError } from '../../common/base/errors.ts';
-import { MFS_PROGRAM } from '../../system/linux/native-program.ts';
+import { MFS_PROGRAM } from '../../system/linux/process/native-program.ts';
 import { type Claim, type Confirmation, MFS } from '../../common/model/mfs.ts';
 import type { Overlay } from '../../network/overlay/overlay.ts';
 import { AnonymousIds } from './anonymous-ids.ts';

@@ -2,7 +2,7 @@
 import { createSocket, type Socket } from 'node:dgram';
 import { messageOf } from '../../common/base/errors.ts';
 import type { Log } from '../../common/base/log.ts';
-import { BOOT_PORTS } from '../../common/model/boot-ports.ts';
+import { BOOT_PORTS } from '../../common/model/net/boot-ports.ts';
 import { decodeRequest, encodeReply } from './messages.ts';
 import { WaitingNode, type WaitingNodeDeps } from './waiting-node.ts';
 

@@ -4,7 +4,7 @@ import { connect, createServer } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { integer, list, object, text } from '../../common/base/decoder.ts';
 import { PlumpError } from '../../common/base/errors.ts';
-import { peerUid } from '../../system/linux/peer-credentials.ts';
+import { peerUid } from '../../system/linux/net/peer-credentials.ts';
 import type { BootRecord } from './hand-over.ts';
 
 /** An abstract name leaves no file behind. It has no permissions either, so each side checks that the other is root. */

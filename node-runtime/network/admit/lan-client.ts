@@ -2,7 +2,7 @@
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { setTimeout as wait } from 'node:timers/promises';
-import { BOOT_PORTS } from '../../common/model/boot-ports.ts';
+import { BOOT_PORTS } from '../../common/model/net/boot-ports.ts';
 import { decodeReply, encodeRequest, type Reply, type Request, type Waiting } from './messages.ts';
 
 const RESEND_MS = 1000;

@@ -2,8 +2,8 @@
 import { EXIT, messageOf, PlumpError } from '../../common/base/errors.ts';
 import { readLine } from '../../common/base/read-line.ts';
 import type { Io } from '../../common/cli/verb.ts';
-import { lanInterfaces } from '../../system/linux/lan-interfaces.ts';
-import { admitPorts } from '../../common/model/boot-ports.ts';
+import { lanInterfaces } from '../../system/linux/net/lan-interfaces.ts';
+import { admitPorts } from '../../common/model/net/boot-ports.ts';
 import { blockingFirewall } from '../overlay/linux/firewall.ts';
 import { tableText } from '../../common/terminal/table.ts';
 import { readBootRecord } from './boot-record-socket.ts';

@@ -3,7 +3,7 @@ import { createHmac, randomBytes } from 'node:crypto';
 import type { Clock } from '../../common/base/clock.ts';
 import { messageOf, PlumpError } from '../../common/base/errors.ts';
 import { deriveKey } from '../../common/model/derive-key.ts';
-import { PORTS } from '../../common/model/ports.ts';
+import { PORTS } from '../../common/model/net/ports.ts';
 import {
   type DirectMessage,
   type DirectReply,

@@ -1,9 +1,9 @@
 // Connects the direct calls to their UDP port.
 import { createSocket } from 'node:dgram';
 import type { Log } from '../../common/base/log.ts';
-import { openDeviceSocket } from '../../system/linux/device-socket.ts';
-import { muteSocket } from '../../system/linux/socket-filter.ts';
-import { PORTS } from '../../common/model/ports.ts';
+import { openDeviceSocket } from '../../system/linux/net/device-socket.ts';
+import { muteSocket } from '../../system/linux/net/socket-filter.ts';
+import { PORTS } from '../../common/model/net/ports.ts';
 import { DirectCalls, type DirectCallsDeps } from './direct-calls.ts';
 import { FloodGuard } from './wire/flood-guard.ts';
 

@@ -1,7 +1,7 @@
 // Turns discovery's statistics into the `key` and `multicast` checks of `plumpos status`.
 import { durationText } from '../../common/base/duration.ts';
 import { silenceMs } from './core/announce-schedule.ts';
-import type { Check } from '../../common/model/status.ts';
+import type { Check } from '../../common/model/member/status.ts';
 import type { SsdpCounts } from './wire/verifier.ts';
 
 /** The statistics of one NIC, for `plumpos status` and the metrics. */

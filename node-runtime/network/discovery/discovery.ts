@@ -6,13 +6,13 @@ import type { Log } from '../../common/base/log.ts';
 import { answerDelayMs } from './core/announce-schedule.ts';
 import { soughtThrough } from './core/sought-peers.ts';
 import { deriveKey } from '../../common/model/derive-key.ts';
-import type { Endpoint } from '../../common/model/member.ts';
-import { overlayAddress, overlayPrefix } from '../../common/model/overlay-address.ts';
-import type { Check, NicStatus } from '../../common/model/status.ts';
+import type { Endpoint } from '../../common/model/member/member.ts';
+import { overlayAddress, overlayPrefix } from '../../common/model/net/overlay-address.ts';
+import type { Check, NicStatus } from '../../common/model/member/status.ts';
 import type { AnnouncedSelf, Announcement } from './wire/announcement.ts';
 import { ReplayTable } from './wire/replay-table.ts';
 import type { Verifier } from './wire/verifier.ts';
-import { muteSocket } from '../../system/linux/socket-filter.ts';
+import { muteSocket } from '../../system/linux/net/socket-filter.ts';
 import { discoveryChecks, type DiscoveryNicStats } from './discovery-checks.ts';
 import { DiscoveryNic } from './discovery-nic.ts';
 

@@ -4,9 +4,9 @@ import path from 'node:path';
 import { integer, list, object, text } from '../../common/base/decoder.ts';
 import { messageOf } from '../../common/base/errors.ts';
 import type { Log } from '../../common/base/log.ts';
-import { writeDurably } from '../../system/linux/durable.ts';
-import { loadState } from '../../system/linux/state-file.ts';
-import { MAX_PEERS, parsePeers } from '../../common/model/peers.ts';
+import { writeDurably } from '../../system/linux/files/durable.ts';
+import { loadState } from '../../system/linux/files/state-file.ts';
+import { MAX_PEERS, parsePeers } from '../../common/model/net/peers.ts';
 
 const VERSION = 1;
 const decodeAddresses = list(text({ pattern: /^\d+(\.\d+){3}$/ }), MAX_PEERS);

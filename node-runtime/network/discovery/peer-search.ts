@@ -1,11 +1,11 @@
 // Finds members on other networks by direct calls to known addresses, and answers such calls.
 import type { Clock } from '../../common/base/clock.ts';
 import { having, integer, list, text } from '../../common/base/decoder.ts';
-import { isHostAddress, isOnSubnet } from '../../common/model/ipv4.ts';
-import { type Endpoint, isLiving, type NodeView } from '../../common/model/member.ts';
-import { isWireGuardKey } from '../../common/model/overlay-address.ts';
-import { PORTS } from '../../common/model/ports.ts';
-import type { Check } from '../../common/model/status.ts';
+import { isHostAddress, isOnSubnet } from '../../common/model/net/ipv4.ts';
+import { type Endpoint, isLiving, type NodeView } from '../../common/model/member/member.ts';
+import { isWireGuardKey } from '../../common/model/net/overlay-address.ts';
+import { PORTS } from '../../common/model/net/ports.ts';
+import type { Check } from '../../common/model/member/status.ts';
 import { batchOf } from './core/sought-peers.ts';
 import type { DirectPort } from './direct-port.ts';
 import { announcedName, type SeenPeer } from './discovery.ts';

@@ -1,7 +1,7 @@
 // The `members` check of `plumpos status`.
 import { durationText } from '../../common/base/duration.ts';
-import type { NodeView } from '../../common/model/member.ts';
-import type { Check } from '../../common/model/status.ts';
+import type { NodeView } from '../../common/model/member/member.ts';
+import type { Check } from '../../common/model/member/status.ts';
 
 const MAX_NAMED = 4;
 

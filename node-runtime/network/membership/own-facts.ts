@@ -3,12 +3,12 @@ import os from 'node:os';
 import { VERSION } from '../../common/base/version.ts';
 import type { SelfPatch } from './core/own-entry.ts';
 import type { NumberClaim } from './core/numbers.ts';
-import { type Endpoint, type MemberEntry, PROTOCOL } from '../../common/model/member.ts';
-import type { NodeConfig } from '../../common/model/node-config.ts';
-import type { Role } from '../../common/model/roles.ts';
-import type { Check, MigrationStatus, NicStatus, Status } from '../../common/model/status.ts';
+import { type Endpoint, type MemberEntry, PROTOCOL } from '../../common/model/member/member.ts';
+import type { NodeConfig } from '../../common/model/member/node-config.ts';
+import type { Role } from '../../common/model/member/roles.ts';
+import type { Check, MigrationStatus, NicStatus, Status } from '../../common/model/member/status.ts';
 import { bootTime, type MachineFacts } from '../../system/linux/machine-facts.ts';
-import { readPidMax } from '../../system/linux/pid-max.ts';
+import { readPidMax } from '../../system/linux/process/pid-max.ts';
 
 /** The description of the machine on which the agent runs. */
 export interface AgentIdentity {

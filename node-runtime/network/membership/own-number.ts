@@ -2,8 +2,8 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { messageOf, PlumpError } from '../../common/base/errors.ts';
 import { claimNumber, NO_NUMBER, type NumberClaim } from './core/numbers.ts';
-import { mapNumbers, parseMap } from '../../common/model/cluster-map.ts';
-import { replaceFile } from '../../system/linux/replace-file.ts';
+import { mapNumbers, parseMap } from '../../common/model/member/cluster-map.ts';
+import { replaceFile } from '../../system/linux/files/replace-file.ts';
 
 /** The state files. The map stays until it is cleared, and the number stays until reboot. */
 interface NumberFiles {

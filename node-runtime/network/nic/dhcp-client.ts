@@ -2,14 +2,14 @@
 import { createSocket, type Socket } from 'node:dgram';
 import { messageOf } from '../../common/base/errors.ts';
 import { DhcpMachine, type DhcpOutput } from './core/machine.ts';
-import type { DhcpRequest } from '../../common/model/dhcp.ts';
+import type { DhcpRequest } from '../../common/model/net/dhcp.ts';
 import { decodeReply, encodeRequest } from './wire/codec.ts';
 import { broadcastPacket } from './wire/udp-frame.ts';
-import { openDeviceSocket } from '../../system/linux/device-socket.ts';
-import type { Link } from '../../system/linux/links.ts';
+import { openDeviceSocket } from '../../system/linux/net/device-socket.ts';
+import type { Link } from '../../system/linux/net/links.ts';
 import { untilResolved } from './linux/neighbours.ts';
 import { openPacketSocket } from './linux/packet-socket.ts';
-import { muteSocket } from '../../system/linux/socket-filter.ts';
+import { muteSocket } from '../../system/linux/net/socket-filter.ts';
 import { addressInUse } from './address-probe.ts';
 import type { NicDeps } from './nic-deps.ts';
 

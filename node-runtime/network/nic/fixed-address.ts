@@ -1,7 +1,7 @@
 // The address source for a fixed address that the user chose.
 import { messageOf } from '../../common/base/errors.ts';
-import type { StaticAddress } from '../../common/model/static-address.ts';
-import type { Link } from '../../system/linux/links.ts';
+import type { StaticAddress } from '../../common/model/net/static-address.ts';
+import type { Link } from '../../system/linux/net/links.ts';
 import { addressInUse } from './address-probe.ts';
 import type { NicAddress } from './nic-address.ts';
 import type { AddressSource, ManagedNicDeps } from './nic-deps.ts';

@@ -1,10 +1,10 @@
 // The address source for DHCP, with its two fallbacks: a link-local address and busybox's DHCP client.
 import { messageOf } from '../../common/base/errors.ts';
 import type { DhcpOutput, Lease } from './core/machine.ts';
-import type { LeaseTerms } from '../../common/model/dhcp.ts';
-import { isLinkLocal } from '../../common/model/ipv4.ts';
+import type { LeaseTerms } from '../../common/model/net/dhcp.ts';
+import { isLinkLocal } from '../../common/model/net/ipv4.ts';
 import type { UdhcpcEvent } from './wire/udhcpc-event.ts';
-import type { Link } from '../../system/linux/links.ts';
+import type { Link } from '../../system/linux/net/links.ts';
 import { ConflictWatch } from './conflict-watch.ts';
 import { DhcpClient } from './dhcp-client.ts';
 import { freeLinkLocal } from './link-local-address.ts';

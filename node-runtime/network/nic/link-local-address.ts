@@ -1,7 +1,7 @@
 // Picks a free link-local address (RFC 3927).
 import type { Clock } from '../../common/base/clock.ts';
 import { linkLocalCandidate } from './core/link-local.ts';
-import type { Link } from '../../system/linux/links.ts';
+import type { Link } from '../../system/linux/net/links.ts';
 import { addressInUse } from './address-probe.ts';
 
 const MAX_ATTEMPTS = 10;

@@ -1,11 +1,11 @@
 // Manages one NIC of a node: follows its carrier, and starts and stops its address source.
 import { messageOf } from '../../common/base/errors.ts';
-import type { LeaseTerms } from '../../common/model/dhcp.ts';
-import type { StaticAddress } from '../../common/model/static-address.ts';
-import type { NicStatus } from '../../common/model/status.ts';
+import type { LeaseTerms } from '../../common/model/net/dhcp.ts';
+import type { StaticAddress } from '../../common/model/net/static-address.ts';
+import type { NicStatus } from '../../common/model/member/status.ts';
 import { linkUp, applySysctls } from './linux/addresses.ts';
 import { armWakeOnLan, disableTso } from './linux/ethtool.ts';
-import type { Link } from '../../system/linux/links.ts';
+import type { Link } from '../../system/linux/net/links.ts';
 import { FixedAddress } from './fixed-address.ts';
 import { LeasedAddress } from './leased-address.ts';
 import { NicAddress } from './nic-address.ts';

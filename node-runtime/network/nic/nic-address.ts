@@ -2,9 +2,9 @@
 import type { Clock } from '../../common/base/clock.ts';
 import { messageOf } from '../../common/base/errors.ts';
 import type { Log } from '../../common/base/log.ts';
-import type { DhcpRoute, LeaseTerms } from '../../common/model/dhcp.ts';
+import type { DhcpRoute, LeaseTerms } from '../../common/model/net/dhcp.ts';
 import { readAddresses, removeAddress, type KernelAddress, setAddress } from './linux/addresses.ts';
-import type { RunCommand } from '../../system/linux/run-command.ts';
+import type { RunCommand } from '../../system/linux/process/run-command.ts';
 
 /** An address with its routes and lifetime. */
 export interface AssignedAddress {

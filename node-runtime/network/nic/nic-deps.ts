@@ -1,7 +1,7 @@
 // Interfaces shared by the classes that manage a node's NICs.
 import type { Clock } from '../../common/base/clock.ts';
 import type { Log } from '../../common/base/log.ts';
-import type { RunCommand } from '../../system/linux/run-command.ts';
+import type { RunCommand } from '../../system/linux/process/run-command.ts';
 
 export interface NicDeps {
   readonly clock: Clock;

@@ -1,8 +1,8 @@
 // Decides for each NIC whether it uses DHCP, a fixed address or no address.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { messageOf } from '../../common/base/errors.ts';
-import type { NodeConfig } from '../../common/model/node-config.ts';
-import { parseAddressArgument } from '../../common/model/static-address.ts';
+import type { NodeConfig } from '../../common/model/member/node-config.ts';
+import { parseAddressArgument } from '../../common/model/net/static-address.ts';
 import type { NicPlan } from './managed-nic.ts';
 
 /**

@@ -4,10 +4,10 @@ import type { Clock } from '../../common/base/clock.ts';
 import { PlumpError } from '../../common/base/errors.ts';
 import { Listeners } from '../../common/base/listeners.ts';
 import { pollAfter } from '../../common/base/paced-polls.ts';
-import type { Check, NicStatus } from '../../common/model/status.ts';
-import { isEthernetLike } from '../../system/linux/ethernet-like.ts';
-import { readLinkKind } from '../../system/linux/links.ts';
-import { readText } from '../../system/linux/read-text.ts';
+import type { Check, NicStatus } from '../../common/model/member/status.ts';
+import { isEthernetLike } from '../../system/linux/net/ethernet-like.ts';
+import { readLinkKind } from '../../system/linux/net/links.ts';
+import { readText } from '../../system/linux/files/read-text.ts';
 import { unaddressedNics } from './linux/unusable-nics.ts';
 
 const POLL_INTERVAL_MS = 1000;

@@ -1,5 +1,5 @@
 // Renders resolv.conf from DHCP leases.
-import type { LeaseTerms } from '../../common/model/dhcp.ts';
+import type { LeaseTerms } from '../../common/model/net/dhcp.ts';
 
 /** The resolver ignores any further servers (resolv.conf(5), MAXNS). */
 const MAX_SERVERS = 3;

@@ -1,6 +1,6 @@
 // Turns the state of the overlay into the `wireguard` and `firewall` checks of `plumpos status`.
 import { durationText } from '../../common/base/duration.ts';
-import type { Check } from '../../common/model/status.ts';
+import type { Check } from '../../common/model/member/status.ts';
 import type { PeerPath } from './overlay-peers.ts';
 
 /** WireGuard's Reject-After-Time (whitepaper, section 6.1). A peer whose last handshake is older is unreachable. */

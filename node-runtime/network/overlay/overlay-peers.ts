@@ -15,7 +15,7 @@ import {
   probed,
   silent,
 } from './core/endpoint-choice.ts';
-import type { Endpoint } from '../../common/model/member.ts';
+import type { Endpoint } from '../../common/model/member/member.ts';
 import type { PeerState, WireGuard, WireGuardPeer } from './linux/wireguard.ts';
 
 const RECONCILE_INTERVAL_MS = 30_000;

@@ -8,22 +8,22 @@ import type { Log } from '../../common/base/log.ts';
 import { SerialQueue } from '../../common/base/serial-queue.ts';
 import { overlayMtu } from './core/overlay-mtu.ts';
 import { deriveKey } from '../../common/model/derive-key.ts';
-import type { Endpoint } from '../../common/model/member.ts';
+import type { Endpoint } from '../../common/model/member/member.ts';
 import {
   isWireGuardKey,
   OVERLAY_PREFIX_LENGTH,
   overlayAddress,
   overlayPrefix,
-} from '../../common/model/overlay-address.ts';
+} from '../../common/model/net/overlay-address.ts';
 import { PATHS } from '../../common/model/paths.ts';
-import { PORTS } from '../../common/model/ports.ts';
-import type { Check, NicStatus } from '../../common/model/status.ts';
-import { readMtu } from '../../system/linux/links.ts';
+import { PORTS } from '../../common/model/net/ports.ts';
+import type { Check, NicStatus } from '../../common/model/member/status.ts';
+import { readMtu } from '../../system/linux/net/links.ts';
 import { connectInside, listenInside, udpInside } from './linux/namespace-sockets.ts';
-import { type NetworkNamespace, openNamespace, removeNamespace } from '../../system/linux/netns.ts';
-import { nftWithoutTools } from '../../system/linux/nft.ts';
+import { type NetworkNamespace, openNamespace, removeNamespace } from '../../system/linux/net/netns.ts';
+import { nftWithoutTools } from '../../system/linux/net/nft.ts';
 import { setFilter } from './linux/overlay-filter.ts';
-import { type RunCommand, runCommand } from '../../system/linux/run-command.ts';
+import { type RunCommand, runCommand } from '../../system/linux/process/run-command.ts';
 import { dropKeys, loadOrCreateKeys, type WireGuardKeys } from './linux/wireguard-keys.ts';
 import { WireGuard } from './linux/wireguard.ts';
 import { overlayChecks } from './overlay-checks.ts';
@@ -54,7 +54,7 @@ export interface Overlay extends AsyncDisposable {
   onFailover(ping: (id: string) => void): void;
   /** Returns the current route to each peer. */
   paths(): PeerPath[];
-  /** Opens a UDP socket at this member's overlay address. The filter admits only the ports in common/model/ports.ts. */
+  /** Opens a UDP socket at this member's overlay address. The filter admits only the ports in common/model/net/ports.ts. */
   udpSocket(port: number): UdpSocket;
   /** Makes the server listen at this member's overlay address. */
   listenTcp(server: Server, port: number): void;

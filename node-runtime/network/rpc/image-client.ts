@@ -2,9 +2,9 @@
 import type { Socket } from 'node:net';
 import { messageOf, PlumpError } from '../../common/base/errors.ts';
 import type { Log } from '../../common/base/log.ts';
-import type { GuestRef, ImageTarget } from '../../common/model/guest.ts';
-import type { ImageDestination, ImagePart, SendImages } from '../../common/model/guest-ops.ts';
-import { PORTS } from '../../common/model/ports.ts';
+import type { GuestRef, ImageTarget } from '../../common/model/job/guest.ts';
+import type { ImageDestination, ImagePart, SendImages } from '../../common/model/job/guest-ops.ts';
+import { PORTS } from '../../common/model/net/ports.ts';
 import { END_BLOCK, writeCompressed } from './compressed-stream.ts';
 import { ImageLink } from './image-link.ts';
 import { type LanPath, negotiateDirect, receiveAnswer } from './image-protocol.ts';

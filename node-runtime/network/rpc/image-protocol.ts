@@ -1,8 +1,8 @@
 // The messages of an image connection, and the negotiation that moves it from the overlay to a direct TLS connection.
 // See "Image connection" in docs/internals/migration.md.
 import { boolean, choice, integer, object, optional, text } from '../../common/base/decoder.ts';
-import { decodeGuestRef } from '../../common/model/guest.ts';
-import { tokenText } from '../../common/model/job-spec.ts';
+import { decodeGuestRef } from '../../common/model/job/guest.ts';
+import { tokenText } from '../../common/model/job/job-spec.ts';
 import { connectDirect, listenDirect } from './direct-tls.ts';
 import type { ImageLink } from './image-link.ts';
 import { decodeRefusal, encodeRefusal } from './rpc-line.ts';

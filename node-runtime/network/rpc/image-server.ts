@@ -2,8 +2,8 @@
 import { createServer, type Server } from 'node:net';
 import { messageOf } from '../../common/base/errors.ts';
 import type { Log } from '../../common/base/log.ts';
-import type { GuestRef } from '../../common/model/guest.ts';
-import type { ImageReceiver } from '../../common/model/guest-ops.ts';
+import type { GuestRef } from '../../common/model/job/guest.ts';
+import type { ImageReceiver } from '../../common/model/job/guest-ops.ts';
 import { decompressed } from './compressed-stream.ts';
 import { ImageLink } from './image-link.ts';
 import { decodeHello, decodePart, type LanPath, negotiateDirect, sendRefusal } from './image-protocol.ts';

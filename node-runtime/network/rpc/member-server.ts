@@ -1,14 +1,14 @@
 // The server side of RPC between members: decodes each request and dispatches it to the host or home operations.
 import { createServer, type Server, type Socket } from 'node:net';
 import { messageOf, PlumpError } from '../../common/base/errors.ts';
-import type { HomeOps, HostOps } from '../../common/model/guest-ops.ts';
-import type { MemberLoad } from '../../common/model/guest.ts';
-import { REPLICATE_CALL, type SettingsReplica } from '../../common/model/settings-replica.ts';
-import { HOME_CALLS, HOST_CALLS, LOAD_CALL, type MemberCall, TIME_CALL } from '../../common/model/member-api.ts';
-import { CONTROL_CALLS, type ControlOps } from '../../common/model/member-control.ts';
+import type { HomeOps, HostOps } from '../../common/model/job/guest-ops.ts';
+import type { MemberLoad } from '../../common/model/job/guest.ts';
+import { REPLICATE_CALL, type SettingsReplica } from '../../common/model/member/settings-replica.ts';
+import { HOME_CALLS, HOST_CALLS, LOAD_CALL, type MemberCall, TIME_CALL } from '../../common/model/member/member-api.ts';
+import { CONTROL_CALLS, type ControlOps } from '../../common/model/member/member-control.ts';
 import { type Claim, CONFIRM_CALL, type Confirmation } from '../../common/model/mfs.ts';
-import { PORTS } from '../../common/model/ports.ts';
-import { POWER_CALLS, type PowerOps } from '../../common/model/power.ts';
+import { PORTS } from '../../common/model/net/ports.ts';
+import { POWER_CALLS, type PowerOps } from '../../common/model/member/power.ts';
 import { createImageServer, type ImageServerDeps } from './image-server.ts';
 import { LineReader } from './line-reader.ts';
 import { encodeRefusal, formatLine, MAX_LINE_BYTES, parseLine, type RpcLine, valueOf } from './rpc-line.ts';

@@ -1,7 +1,7 @@
 // Puts a job of this home into the balancer's queue, and translates between members and the balancer's handles.
 import type { CpuSlot, SlotRequest } from '../../jobs/home/core/home-deps.ts';
 import type { Balancer } from './core/balancer.ts';
-import type { Slot } from './core/waiting-jobs.ts';
+import type { Slot } from './core/queue/waiting-jobs.ts';
 import type { MemberBook } from './member-book.ts';
 
 /**

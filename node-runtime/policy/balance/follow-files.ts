@@ -1,10 +1,10 @@
 // Applies the traffic in /mfs to a member's jobs: one may migrate to its files, and those at their files stay.
-import type { LoadFigures } from '../../common/model/load-figures.ts';
+import type { LoadFigures } from '../../common/model/member/load-figures.ts';
 import type { BalanceHost } from './core/balance-host.ts';
-import { filesPay, isHeldByFiles, remoteFiles } from './core/file-use.ts';
-import { mayLeave, MIN_WEIGHT } from './core/job-choice.ts';
+import { filesPay, isHeldByFiles, remoteFiles } from './core/offload/file-use.ts';
+import { mayLeave, MIN_WEIGHT } from './core/offload/job-choice.ts';
 import type { Knobs } from './core/knobs.ts';
-import { moveSeconds } from './core/move-cost.ts';
+import { moveSeconds } from './core/offload/move-cost.ts';
 import { BALANCE } from './core/settings.ts';
 import type { LocalJob } from './local-job.ts';
 import type { MemberBook } from './member-book.ts';

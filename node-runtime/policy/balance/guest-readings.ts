@@ -1,11 +1,11 @@
 // Reads the CPU time, memory and terminal use of this member's guests for the balancer.
-import { expectedDemand, expectedGrowthMB } from './core/expected-use.ts';
-import type { FileUse } from './core/file-use.ts';
-import type { JobReading } from './core/job-meters.ts';
-import type { GuestRef } from '../../common/model/guest.ts';
-import type { JobTraits } from '../../common/model/job-spec.ts';
+import { expectedDemand, expectedGrowthMB } from './core/queue/expected-use.ts';
+import type { FileUse } from './core/offload/file-use.ts';
+import type { JobReading } from './core/load/job-meters.ts';
+import type { GuestRef } from '../../common/model/job/guest.ts';
+import type { JobTraits } from '../../common/model/job/job-spec.ts';
 import { UsageCache } from '../../jobs/host/resources/usage-cache.ts';
-import { isTaskActive } from '../../system/linux/process-state.ts';
+import { isTaskActive } from '../../system/linux/process/process-state.ts';
 import { taskTimes } from './linux/cpu-times.ts';
 import { terminalReadAt } from './linux/terminal-use.ts';
 import type { Clock } from '../../common/base/clock.ts';

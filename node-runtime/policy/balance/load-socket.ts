@@ -1,6 +1,6 @@
 // The UDP socket in the overlay over which balancers exchange load messages.
 import type { Log } from '../../common/base/log.ts';
-import { PORTS } from '../../common/model/ports.ts';
+import { PORTS } from '../../common/model/net/ports.ts';
 import type { Overlay } from '../../network/overlay/overlay.ts';
 
 export interface LoadSocket extends Disposable {

@@ -1,9 +1,9 @@
 // Converts the reading of a guest into the facts on which the balancer decides.
-import type { JobFacts } from './core/job-choice.ts';
-import type { Cooldown } from './core/job-cooldowns.ts';
+import type { JobFacts } from './core/offload/job-choice.ts';
+import type { Cooldown } from './core/offload/job-cooldowns.ts';
 import { maskAllows } from '../../jobs/home/core/job-mask.ts';
 import { imageCapacity } from '../../jobs/home/core/transfer/image-capacity.ts';
-import type { Handle } from '../../common/model/load-message.ts';
+import type { Handle } from '../../common/model/member/load-message.ts';
 import type { GuestReading } from './guest-readings.ts';
 import type { MemberBook } from './member-book.ts';
 

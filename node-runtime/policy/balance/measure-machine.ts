@@ -1,7 +1,7 @@
 // Measures the speed of this machine, the layout of its cores, and the clock rate at which it reached that speed.
 import type { Clock } from '../../common/base/clock.ts';
-import type { MeasuredSpeed } from '../../common/model/speed.ts';
-import { coreLayout, kindsOfCores, measuredSpeed } from './core/calibration.ts';
+import type { MeasuredSpeed } from '../../common/model/cpu/speed.ts';
+import { coreLayout, kindsOfCores, measuredSpeed } from './core/speed/calibration.ts';
 import { calibrate } from './linux/calibrate.ts';
 import { CpuClocks } from './linux/cpu-clocks.ts';
 import { readCpus } from '../../system/linux/cpu-topology.ts';

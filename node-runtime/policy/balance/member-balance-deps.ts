@@ -1,13 +1,13 @@
 // What the balancer of a real member needs from the agent.
 import type { Clock } from '../../common/base/clock.ts';
 import type { Log } from '../../common/base/log.ts';
-import type { Decay } from '../../common/model/decay.ts';
-import type { HomeOps } from '../../common/model/guest-ops.ts';
-import type { NodeView } from '../../common/model/member.ts';
-import type { CoreLayout } from '../../common/model/speed.ts';
-import type { MachineCpu } from './core/job-meters.ts';
+import type { Decay } from '../../common/model/member/decay.ts';
+import type { HomeOps } from '../../common/model/job/guest-ops.ts';
+import type { NodeView } from '../../common/model/member/member.ts';
+import type { CoreLayout } from '../../common/model/cpu/speed.ts';
+import type { MachineCpu } from './core/load/job-meters.ts';
 import type { Knobs } from './core/knobs.ts';
-import type { MemoryState } from './core/memory-pressure.ts';
+import type { MemoryState } from './core/offload/memory-pressure.ts';
 import type { GuestReading } from './guest-readings.ts';
 
 /** The state of this machine, read once a second. */

@@ -1,25 +1,25 @@
 // Connects the pure balancer to a real member: measures the machine, carries the datagrams, and asks the homes of
 // jobs to migrate them.
-import { hostReserveMB } from '../../common/model/memory-reserve.ts';
+import { hostReserveMB } from '../../common/model/member/memory-reserve.ts';
 import { messageOf } from '../../common/base/errors.ts';
 import { pollAfter } from '../../common/base/paced-polls.ts';
 import type { BalanceHost } from './core/balance-host.ts';
 import { Balancer } from './core/balancer.ts';
-import type { JobFacts } from './core/job-choice.ts';
-import { JobMeters } from './core/job-meters.ts';
+import type { JobFacts } from './core/offload/job-choice.ts';
+import { JobMeters } from './core/load/job-meters.ts';
 import { CLOSED_KNOBS, type Knobs } from './core/knobs.ts';
-import { MemoryGrowth } from './core/memory-growth.ts';
-import { type MemoryState, shortMemory } from './core/memory-pressure.ts';
-import type { MoveCost } from './core/move-cost.ts';
-import { figuresIn } from './core/node-load.ts';
+import { MemoryGrowth } from './core/offload/memory-growth.ts';
+import { type MemoryState, shortMemory } from './core/offload/memory-pressure.ts';
+import type { MoveCost } from './core/offload/move-cost.ts';
+import { figuresIn } from './core/load/node-load.ts';
 import { BALANCE } from './core/settings.ts';
 import type { CpuSlot, ReservedPlacement, HomeBalance, SlotRequest } from '../../jobs/home/core/home-deps.ts';
 import { shareOf } from '../../jobs/job/core/fair-share.ts';
 import type { Job } from '../../jobs/job/core/job.ts';
-import type { OffloadRequest, OffloadResult, GuestRef, Reservation } from '../../common/model/guest.ts';
-import type { LoadFigures } from '../../common/model/load-figures.ts';
-import { type AskReason, FIELD, type Handle, type LoadMessage } from '../../common/model/load-message.ts';
-import type { CoreLayout } from '../../common/model/speed.ts';
+import type { OffloadRequest, OffloadResult, GuestRef, Reservation } from '../../common/model/job/guest.ts';
+import type { LoadFigures } from '../../common/model/member/load-figures.ts';
+import { type AskReason, FIELD, type Handle, type LoadMessage } from '../../common/model/member/load-message.ts';
+import type { CoreLayout } from '../../common/model/cpu/speed.ts';
 import { decodeLoad, encodeLoad } from './wire/datagram.ts';
 import { Arrivals } from './arrivals.ts';
 import { awaitSlot } from './await-slot.ts';

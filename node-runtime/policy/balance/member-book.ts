@@ -1,13 +1,13 @@
 // Assigns each member the small integer handle by which the balancer refers to it.
-import { architectureBlocker, is32Bit, type ProgramNeeds } from '../../common/model/architecture.ts';
-import { criuTrouble } from '../../common/model/criu-trouble.ts';
-import { registerTrouble } from '../../common/model/cpu-compatibility.ts';
-import { cpuKind } from '../../common/model/cpu-rules.ts';
-import { sameCpuBlocker } from '../../common/model/same-cpu.ts';
-import type { Handle } from '../../common/model/load-message.ts';
-import { hasSlowLink, type NodeView, isLiving } from '../../common/model/member.ts';
-import { homeRoleBlocker } from '../../common/model/roles.ts';
-import { overlayBits } from '../../common/model/overlay-address.ts';
+import { architectureBlocker, is32Bit, type ProgramNeeds } from '../../common/model/cpu/architecture.ts';
+import { criuTrouble } from '../../common/model/member/criu-trouble.ts';
+import { registerTrouble } from '../../common/model/cpu/cpu-compatibility.ts';
+import { cpuKind } from '../../common/model/cpu/cpu-rules.ts';
+import { sameCpuBlocker } from '../../common/model/cpu/same-cpu.ts';
+import type { Handle } from '../../common/model/member/load-message.ts';
+import { hasSlowLink, type NodeView, isLiving } from '../../common/model/member/member.ts';
+import { homeRoleBlocker } from '../../common/model/member/roles.ts';
+import { overlayBits } from '../../common/model/net/overlay-address.ts';
 import type { HandleBook } from './wire/datagram.ts';
 
 /** All stations share the air, and a packet between two of them crosses it twice. */

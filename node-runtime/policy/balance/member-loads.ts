@@ -1,9 +1,9 @@
 // Provides the load of all members for display, from gossip or by asking them directly.
 import type { Clock } from '../../common/base/clock.ts';
-import { nodeLoad } from './core/node-load.ts';
+import { nodeLoad } from './core/load/node-load.ts';
 import { BALANCE } from './core/settings.ts';
-import type { LoadFigures, NodeLoad } from '../../common/model/load-figures.ts';
-import { type NodeView, isLiving } from '../../common/model/member.ts';
+import type { LoadFigures, NodeLoad } from '../../common/model/member/load-figures.ts';
+import { type NodeView, isLiving } from '../../common/model/member/member.ts';
 
 export interface MemberLoadsDeps {
   /** Returns the load that gossip reported for an overlay address, or undefined if no recent entry is known. */

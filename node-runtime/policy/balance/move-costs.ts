@@ -1,7 +1,7 @@
 // Estimates the cost of a migration from the duration of this member's recent migrations.
 import type { Clock } from '../../common/base/clock.ts';
-import type { MoveCost } from './core/move-cost.ts';
-import { STANDARD_SPEED } from '../../common/model/speed.ts';
+import type { MoveCost } from './core/offload/move-cost.ts';
+import { STANDARD_SPEED } from '../../common/model/cpu/speed.ts';
 
 /** The initial estimate of the throughput of a wired LAN, with the repeats of a pre-copy, and its bounds (MB/s). */
 const LINK_MBS = 50;

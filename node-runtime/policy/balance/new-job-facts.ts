@@ -1,9 +1,9 @@
 // Converts a job of this home that starts without a slot into the facts by which the balancer places it.
 import { maskAllows } from '../../jobs/home/core/job-mask.ts';
 import type { Job } from '../../jobs/job/core/job.ts';
-import { hasCores } from '../../common/model/job-spec.ts';
-import type { Handle } from '../../common/model/load-message.ts';
-import type { NewJob } from './core/starter.ts';
+import { hasCores } from '../../common/model/job/job-spec.ts';
+import type { Handle } from '../../common/model/member/load-message.ts';
+import type { NewJob } from './core/queue/starter.ts';
 import type { MemberBook } from './member-book.ts';
 
 /** @param ownCpus stands for `--cores all`, because the host is not known yet */

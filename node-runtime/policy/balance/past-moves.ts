@@ -1,9 +1,14 @@
 // Learns from finished migrations: their cost, which jobs get a cooldown, and whether a failure is the target's fault.
 import type { Clock } from '../../common/base/clock.ts';
-import type { MoveCost } from './core/move-cost.ts';
-import { type Cooldown, JobCooldowns } from './core/job-cooldowns.ts';
-import { type GuestRef, isUrgentReason, type OffloadRequest, type OffloadResult } from '../../common/model/guest.ts';
-import type { Handle } from '../../common/model/load-message.ts';
+import type { MoveCost } from './core/offload/move-cost.ts';
+import { type Cooldown, JobCooldowns } from './core/offload/job-cooldowns.ts';
+import {
+  type GuestRef,
+  isUrgentReason,
+  type OffloadRequest,
+  type OffloadResult,
+} from '../../common/model/job/guest.ts';
+import type { Handle } from '../../common/model/member/load-message.ts';
 import { MoveCosts } from './move-costs.ts';
 
 /** The migration history of one member. */

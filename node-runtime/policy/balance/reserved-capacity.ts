@@ -1,6 +1,6 @@
 // Routes a host's `reserve` and `discard` calls through its balancer.
-import type { GuestRef, Reservation } from '../../common/model/guest.ts';
-import type { HostOps } from '../../common/model/guest-ops.ts';
+import type { GuestRef, Reservation } from '../../common/model/job/guest.ts';
+import type { HostOps } from '../../common/model/job/guest-ops.ts';
 import type { MemberBalance } from './member-balance.ts';
 
 /** Wraps a host so that a guest that arrives on a balancer's grant claims that grant, and frees it at its end. */

@@ -4,7 +4,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import { messageOf } from '../../common/base/errors.ts';
 import type { Fields } from '../../common/base/log.ts';
 import { bootId } from '../../system/linux/boot-id.ts';
-import { saveState, readState } from '../../system/linux/state-file.ts';
+import { saveState, readState } from '../../system/linux/files/state-file.ts';
 import {
   type CoreLayout,
   decodeStoredSpeed,
@@ -13,11 +13,11 @@ import {
   type SpeedView,
   STANDARD_SPEED,
   type StoredSpeed,
-} from '../../common/model/speed.ts';
+} from '../../common/model/cpu/speed.ts';
 import type { SettingsFile } from '../settings/job-settings.ts';
-import { coreLayout, kindsOfCores } from './core/calibration.ts';
-import { Recalibration, type RecalibrationDeps } from './core/recalibration.ts';
-import { Throttling } from './core/throttling.ts';
+import { coreLayout, kindsOfCores } from './core/speed/calibration.ts';
+import { Recalibration, type RecalibrationDeps } from './core/speed/recalibration.ts';
+import { Throttling } from './core/speed/throttling.ts';
 import { CpuClocks } from './linux/cpu-clocks.ts';
 import { cpuTimes } from './linux/cpu-times.ts';
 import { readCpus } from '../../system/linux/cpu-topology.ts';

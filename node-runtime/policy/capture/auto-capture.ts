@@ -2,8 +2,8 @@
 import { nextBackoffMs } from '../../common/base/backoff.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import { pollAfter } from '../../common/base/paced-polls.ts';
-import { ONE_CPU } from '../balance/core/slot-count.ts';
-import type { CpuDemand } from '../balance/core/slowness.ts';
+import { ONE_CPU } from '../balance/core/queue/slot-count.ts';
+import type { CpuDemand } from '../balance/core/load/slowness.ts';
 import { type BusyProcess, BusyProcesses } from './busy-processes.ts';
 import { fasterTargets, type Target } from './core/auto-rules.ts';
 import type { OwnedProcess } from './inspect.ts';

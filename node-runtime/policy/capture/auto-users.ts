@@ -3,8 +3,8 @@ import { integer, list, object } from '../../common/base/decoder.ts';
 import { PlumpError } from '../../common/base/errors.ts';
 import type { Log } from '../../common/base/log.ts';
 import { writeError } from '../../common/base/write-error.ts';
-import { writeDurably } from '../../system/linux/durable.ts';
-import { loadState } from '../../system/linux/state-file.ts';
+import { writeDurably } from '../../system/linux/files/durable.ts';
+import { loadState } from '../../system/linux/files/state-file.ts';
 
 const VERSION = 1;
 /** The format of auto.json. */

@@ -1,7 +1,7 @@
 // Finds the ordinary processes that have been CPU-bound for a while, at almost no cost for the idle ones.
 import { nextBackoffMs } from '../../common/base/backoff.ts';
 import type { ProcessStat } from '../../common/base/process-stat.ts';
-import { readStat } from '../../system/linux/process-state.ts';
+import { readStat } from '../../system/linux/process/process-state.ts';
 import { hasRunLongEnough } from './core/auto-rules.ts';
 import type { OwnedProcess } from './inspect.ts';
 import { numbersIn, ownerOfFile, readAgain, readDemandMs } from './linux/read-stat.ts';

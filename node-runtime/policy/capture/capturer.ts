@@ -8,13 +8,13 @@ import {
   LOCKED,
   type Need,
   placementBlockers,
-} from '../../jobs/home/core/placement.ts';
+} from '../../jobs/home/core/start/placement.ts';
 import { type RunDeps, runProgram } from '../../jobs/home/run-program.ts';
 import { decodeDeputyRequest } from '../../jobs/home/wire/decode.ts';
 import type { Job } from '../../jobs/job/core/job.ts';
 import { availableBytes } from '../../system/linux/memory-state.ts';
-import { is32Bit } from '../../common/model/architecture.ts';
-import type { MoveReport, WhyView } from '../../common/model/job.ts';
+import { is32Bit } from '../../common/model/cpu/architecture.ts';
+import type { MoveReport, WhyView } from '../../common/model/job/job.ts';
 import type { Copies } from './copies.ts';
 import { requestRecords } from './core/job-request.ts';
 import { highestLimits, privateBytesOf } from './core/process.ts';

@@ -1,9 +1,9 @@
 // Applies the rules that keep a job of `plumpos run` at home to the commands of running processes.
 import path from 'node:path';
-import { usesReason } from '../../jobs/home/core/placement.ts';
+import { usesReason } from '../../jobs/home/core/start/placement.ts';
 import { findHomeNeeds, type HomeNeeds, type NeedsContext, WAL_REASON } from '../../jobs/home/home-needs.ts';
 import { decodeDeputyRequest } from '../../jobs/home/wire/decode.ts';
-import { runShim, userRecords } from '../../system/linux/shim.ts';
+import { runShim, userRecords } from '../../system/linux/process/shim.ts';
 import type { ProcessFacts, ProcessTree } from './core/process.ts';
 import { readStrings } from './linux/read-stat.ts';
 

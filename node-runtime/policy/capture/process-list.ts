@@ -1,6 +1,6 @@
 // Keeps the list of ordinary processes that /run/hpc shows, with the reasons why they cannot migrate.
 import type { Clock } from '../../common/base/clock.ts';
-import { readStat } from '../../system/linux/process-state.ts';
+import { readStat } from '../../system/linux/process/process-state.ts';
 import { pollAfter } from '../../common/base/paced-polls.ts';
 import type { OwnedProcess } from './inspect.ts';
 import { numbersIn, ownerOfFile, readAgain, readOwner } from './linux/read-stat.ts';

@@ -2,7 +2,7 @@
 import { integer, list, object, text } from '../../common/base/decoder.ts';
 import type { Log } from '../../common/base/log.ts';
 import type { ProcessStat } from '../../common/base/process-stat.ts';
-import { loadState, saveState } from '../../system/linux/state-file.ts';
+import { loadState, saveState } from '../../system/linux/files/state-file.ts';
 import type { ProcessId } from './core/process.ts';
 import { lineageOf, readAgain } from './linux/read-stat.ts';
 

@@ -12,8 +12,8 @@ import {
   reliesOnPrevious,
   storedBytes,
 } from '../../jobs/home/core/checkpoints/checkpoint-store.ts';
-import type { GuestRef, ImageTarget } from '../../common/model/guest.ts';
-import type { SendImages } from '../../common/model/guest-ops.ts';
+import type { GuestRef, ImageTarget } from '../../common/model/job/guest.ts';
+import type { SendImages } from '../../common/model/job/guest-ops.ts';
 import type { Disk } from './disk.ts';
 import { IncomingImages } from './incoming-images.ts';
 import {

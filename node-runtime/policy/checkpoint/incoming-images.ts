@@ -6,7 +6,7 @@ import { decodeFiles, entryHeader } from '../../system/criu/wire/image-stream.ts
 import { parsePiece, RESET_ENTRY } from '../../system/criu/wire/memory-copy.ts';
 import type { IntakeRequest } from '../../jobs/home/core/checkpoints/checkpoint-store.ts';
 import { isImageName } from '../../jobs/host/core/image-names.ts';
-import type { ImagePart } from '../../common/model/guest-ops.ts';
+import type { ImagePart } from '../../common/model/job/guest-ops.ts';
 import type { Disk } from './disk.ts';
 import { type Manifest, type Segment } from './manifest.ts';
 import { SegmentWriter } from './segment.ts';

@@ -17,10 +17,10 @@ import { USER_FILES } from '../../jobs/home/linux/user-files.ts';
 import type { Say } from '../../jobs/home/run-server.ts';
 import type { ResumeRequest } from '../../jobs/home/wire/decode.ts';
 import { currentDeputy } from '../../jobs/job/core/job.ts';
-import { processState } from '../../system/linux/process-state.ts';
-import { findNode } from '../../common/model/find-node.ts';
-import type { JobSpec, JobUser, Stdio } from '../../common/model/job-spec.ts';
-import type { NodeView } from '../../common/model/member.ts';
+import { processState } from '../../system/linux/process/process-state.ts';
+import { findNode } from '../../common/model/member/find-node.ts';
+import type { JobSpec, JobUser, Stdio } from '../../common/model/job/job-spec.ts';
+import type { NodeView } from '../../common/model/member/member.ts';
 import { hasEnded } from '../../jobs/job/core/job-state.ts';
 
 export interface ResumeDeps {
@@ -100,7 +100,7 @@ function lostGroup(before: JobUser, now: JobUser): string | undefined {
   return lost === undefined ? undefined : `the job is in the group ${lost}, and you are not`;
 }
 
-/** Tells the deputy which descriptors it must serve, in the form that jobs/home/native/plumpos/resume.c reads. */
+/** Tells the deputy which descriptors it must serve, in the form that jobs/home/native/plumpos/deputy/resume.c reads. */
 function describe({ spec, delivered = [0, 0, 0] }: Checkpoint): string {
   return [spec.stdio.map(letterOf).join(''), fileCount(spec), ...delivered].join(' ');
 }

@@ -10,8 +10,8 @@ import {
   MAX_MARK_LENGTH,
   type MemberSample,
 } from '../../common/model/history.ts';
-import type { JobView, MoveReport } from '../../common/model/job.ts';
-import type { NodeView } from '../../common/model/member.ts';
+import type { JobView, MoveReport } from '../../common/model/job/job.ts';
+import type { NodeView } from '../../common/model/member/member.ts';
 import { commandOf, JobPeriods } from './core/job-periods.ts';
 import { INTERVALS, intervalStart, sampleFor, type StoredSample, type UserSample } from './core/samples.ts';
 import { HistoryFile, type Sql } from './history-file.ts';

@@ -7,7 +7,7 @@ import type { Log } from '../../common/base/log.ts';
 import type { EventRing } from '../../common/events/events.ts';
 import type { Guest } from '../../jobs/host/guest.ts';
 import { ARRIVING_STATES } from '../../jobs/host/guest-life.ts';
-import type { GuestRef } from '../../common/model/guest.ts';
+import type { GuestRef } from '../../common/model/job/guest.ts';
 
 export type PoolGuest = Pick<Guest, 'ref' | 'restraint'> & {
   readonly record: Pick<Guest['record'], 'state'>;

@@ -3,9 +3,9 @@ import os from 'node:os';
 import type { Guest } from '../../jobs/host/guest.ts';
 import { missingControllers } from '../../jobs/host/linux/guest-cgroup.ts';
 import { availableBytes, freeDiskSwapBytes } from '../../system/linux/memory-state.ts';
-import type { HomeOps } from '../../common/model/guest-ops.ts';
+import type { HomeOps } from '../../common/model/job/guest-ops.ts';
 import { type GuardedGuest, MemoryGuard, type MemoryGuardDeps } from './core/memory-guard.ts';
-import { ownProtectedCache, readCgroupMemory } from '../../system/linux/cgroup-memory.ts';
+import { ownProtectedCache, readCgroupMemory } from '../../system/linux/process/cgroup-memory.ts';
 import { openMemoryAlarm, setMemoryHigh } from './linux/memory-alarm.ts';
 
 export interface GuardMemoryDeps extends Pick<MemoryGuardDeps, 'clock' | 'log'> {

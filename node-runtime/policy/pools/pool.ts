@@ -1,6 +1,6 @@
 // Applies this member's role and its CPU limit to the guests that it hosts. See docs/operating.md.
 import { messageOf } from '../../common/base/errors.ts';
-import { type Hours, isWithinHours, parseHours } from '../../common/model/hours.ts';
+import { type Hours, isWithinHours, parseHours } from '../../common/model/member/hours.ts';
 import type { SettingsFile } from '../settings/job-settings.ts';
 import { cpuShare } from './core/cpu-share.ts';
 import { roleRefusal } from './core/role-refusal.ts';

@@ -2,14 +2,14 @@
 import { boolean, choice, having, integer, list, text } from '../../common/base/decoder.ts';
 import { PlumpError } from '../../common/base/errors.ts';
 import type { DirectPort } from '../../network/discovery/direct-port.ts';
-import { FIRST_DIRECT_PROTOCOL, type NodeView } from '../../common/model/member.ts';
+import { FIRST_DIRECT_PROTOCOL, type NodeView } from '../../common/model/member/member.ts';
 import {
   type PowerAction,
   type PowerOps,
   type PowerState,
   RISKS,
   type SwitchReport,
-} from '../../common/model/power.ts';
+} from '../../common/model/member/power.ts';
 
 interface PowerCall {
   /** The node's WireGuard key. It is new at each boot, so it names one node and one boot. */

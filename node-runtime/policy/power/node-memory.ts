@@ -3,10 +3,10 @@ import path from 'node:path';
 import { integer, object } from '../../common/base/decoder.ts';
 import { messageOf } from '../../common/base/errors.ts';
 import type { Log } from '../../common/base/log.ts';
-import { writeDurably } from '../../system/linux/durable.ts';
-import { loadState } from '../../system/linux/state-file.ts';
-import type { NodeView } from '../../common/model/member.ts';
-import { decodeKnownNodes, type KnownNode } from '../../common/model/power.ts';
+import { writeDurably } from '../../system/linux/files/durable.ts';
+import { loadState } from '../../system/linux/files/state-file.ts';
+import type { NodeView } from '../../common/model/member/member.ts';
+import { decodeKnownNodes, type KnownNode } from '../../common/model/member/power.ts';
 import { nodesThatAreUp, withNodes } from './core/known-nodes.ts';
 
 const VERSION = 1;

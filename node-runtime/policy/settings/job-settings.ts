@@ -5,11 +5,11 @@ import { boolean, choice, type Decoded, integer, object, optional } from '../../
 import type { HomeSettings } from '../../jobs/home/core/home-deps.ts';
 import { PlumpError } from '../../common/base/errors.ts';
 import { Listeners } from '../../common/base/listeners.ts';
-import { MAX_JOBS_PER_HOME } from '../../common/model/job-spec.ts';
-import { DECAY, type Decay, MAX_INTERVAL_S } from '../../common/model/decay.ts';
-import { POOL_DEFAULTS, POOL_FIELDS, type Role, ROLES } from '../../common/model/roles.ts';
-import { MIN_SPEED, MAX_SPEED, STANDARD_SPEED } from '../../common/model/speed.ts';
-import { replaceFile } from '../../system/linux/replace-file.ts';
+import { MAX_JOBS_PER_HOME } from '../../common/model/job/job-spec.ts';
+import { DECAY, type Decay, MAX_INTERVAL_S } from '../../common/model/member/decay.ts';
+import { POOL_DEFAULTS, POOL_FIELDS, type Role, ROLES } from '../../common/model/member/roles.ts';
+import { MIN_SPEED, MAX_SPEED, STANDARD_SPEED } from '../../common/model/cpu/speed.ts';
+import { replaceFile } from '../../system/linux/files/replace-file.ts';
 
 /** The format of settings.json. */
 const decodeJobSettings = object({
@@ -38,7 +38,7 @@ const decodeJobSettings = object({
   speed: optional(integer(MIN_SPEED, MAX_SPEED)),
   /** The speed at which one CPU-bound process is displayed as a load of 100. */
   yard: optional(integer(MIN_SPEED, MAX_SPEED)),
-  /** See common/model/decay.ts. */
+  /** See common/model/member/decay.ts. */
   decaySeconds: optional(integer(1, MAX_INTERVAL_S)),
   slowDecay: optional(integer(0, 1000)),
   fastDecay: optional(integer(0, 1000)),

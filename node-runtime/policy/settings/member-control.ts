@@ -2,8 +2,8 @@
 import pLimit from 'p-limit';
 import { messageOf, PlumpError } from '../../common/base/errors.ts';
 import type { EventRing } from '../../common/events/events.ts';
-import { findNode } from '../../common/model/find-node.ts';
-import type { SweepReport } from '../../common/model/job.ts';
+import { findNode } from '../../common/model/member/find-node.ts';
+import type { SweepReport } from '../../common/model/job/job.ts';
 import type {
   ControlOps,
   ControlRequest,
@@ -11,10 +11,10 @@ import type {
   MemberSettings,
   SettingsChange,
   SweepName,
-} from '../../common/model/member-control.ts';
-import { isLiving, type NodeView } from '../../common/model/member.ts';
-import { POOL_DEFAULTS } from '../../common/model/roles.ts';
-import type { MigrationStatus } from '../../common/model/status.ts';
+} from '../../common/model/member/member-control.ts';
+import { isLiving, type NodeView } from '../../common/model/member/member.ts';
+import { POOL_DEFAULTS } from '../../common/model/member/roles.ts';
+import type { MigrationStatus } from '../../common/model/member/status.ts';
 import type { JobSettings } from './job-settings.ts';
 
 export interface MemberControlDeps extends Readonly<Record<SweepName, () => Promise<SweepReport>>> {

@@ -8,9 +8,9 @@ import { pollAfter } from '../../common/base/paced-polls.ts';
 import { ReplicaStore, MAX_REPLICAS } from './core/replica-store.ts';
 import { replicaHolders } from './core/replica-holders.ts';
 import { type OwnState, untouched, withReplica, withSet } from './core/own-replica.ts';
-import { decodeSettingsReplica, type SettingsReplica } from '../../common/model/settings-replica.ts';
-import type { NodeView } from '../../common/model/member.ts';
-import { saveState, loadState } from '../../system/linux/state-file.ts';
+import { decodeSettingsReplica, type SettingsReplica } from '../../common/model/member/settings-replica.ts';
+import type { NodeView } from '../../common/model/member/member.ts';
+import { saveState, loadState } from '../../system/linux/files/state-file.ts';
 import type { EventRing } from '../../common/events/events.ts';
 import type { SettingsFile } from './job-settings.ts';
 

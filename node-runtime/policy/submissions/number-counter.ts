@@ -4,7 +4,7 @@ import path from 'node:path';
 import { integer, object } from '../../common/base/decoder.ts';
 import { SerialQueue } from '../../common/base/serial-queue.ts';
 import { writeError } from '../../common/base/write-error.ts';
-import { readState } from '../../system/linux/state-file.ts';
+import { readState } from '../../system/linux/files/state-file.ts';
 
 const VERSION = 1;
 const decodeFile = object({ version: integer(VERSION, VERSION), next: integer(1) });

@@ -5,12 +5,12 @@ import type { Clock } from '../../common/base/clock.ts';
 import { messageOf, PlumpError } from '../../common/base/errors.ts';
 import type { Log } from '../../common/base/log.ts';
 import { pollAfter } from '../../common/base/paced-polls.ts';
-import { flush } from '../../system/linux/durable.ts';
+import { flush } from '../../system/linux/files/durable.ts';
 import { getent } from '../../jobs/home-services/linux/getent.ts';
-import { tryLock } from '../../system/linux/file-lock.ts';
-import { MOUNT, mount, unmount } from '../../system/linux/mounts.ts';
+import { tryLock } from '../../system/linux/files/file-lock.ts';
+import { MOUNT, mount, unmount } from '../../system/linux/files/mounts.ts';
 import { PATHS } from '../../common/model/paths.ts';
-import { BUSY_MARKER, type Numbers } from '../../common/model/submission.ts';
+import { BUSY_MARKER, type Numbers } from '../../common/model/job/submission.ts';
 import { NumberCounter } from './number-counter.ts';
 import { killSupervisors, runSupervisor } from './supervisor-process.ts';
 

@@ -5,10 +5,10 @@ import { existsSync, rmdirSync, writeFileSync } from 'node:fs';
 import type { Clock } from '../../common/base/clock.ts';
 import { PlumpError } from '../../common/base/errors.ts';
 import { pollUntil } from '../../common/base/poll-until.ts';
-import type { FileLock } from '../../system/linux/file-lock.ts';
-import { LOG_GATE, PLUMPOS } from '../../system/linux/native-program.ts';
-import { readText } from '../../system/linux/read-text.ts';
-import { INTERNAL_COMMANDS } from '../../common/model/submission.ts';
+import type { FileLock } from '../../system/linux/files/file-lock.ts';
+import { LOG_GATE, PLUMPOS } from '../../system/linux/process/native-program.ts';
+import { readText } from '../../system/linux/files/read-text.ts';
+import { INTERNAL_COMMANDS } from '../../common/model/job/submission.ts';
 
 const CGROUP = '/sys/fs/cgroup/plumpos-submissions';
 /** The supervisor must inherit neither the agent's protection from the OOM killer nor its CPU weight. */

@@ -1,7 +1,7 @@
 // Starts CRIU ahead of a job's pause and holds it before its main function (system/native/hold.h).
 import type { Clock } from '../../common/base/clock.ts';
-import { type ShimCall, type ShimEnd, type ShimStart, runShim, startShim } from '../linux/shim.ts';
-import type { Child } from '../linux/spawn.ts';
+import { type ShimCall, type ShimEnd, type ShimStart, runShim, startShim } from '../linux/process/shim.ts';
+import type { Child } from '../linux/process/spawn.ts';
 
 const HOLD_ARGUMENT = '--plumpos-hold';
 /** Loading takes a fraction of a second. After this time the migration goes on without waiting for it. */

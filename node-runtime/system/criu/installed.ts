@@ -1,6 +1,6 @@
 // Finds the CRIU binaries of this member.
 import { existsSync, statSync } from 'node:fs';
-import type { RunCommand } from '../linux/run-command.ts';
+import type { RunCommand } from '../linux/process/run-command.ts';
 import { NEWER_CRIU_DIRECTORY } from '../../common/model/criu-versions.ts';
 
 /** A CRIU binary that runs on this machine. */

@@ -1,6 +1,6 @@
 // Fills the file in which CRIU caches the kernel's features. A restore runs in a read-only sandbox and cannot write the
 // file, so without it each restore would detect the features again while its job is stopped.
-import type { RunCommand } from '../linux/run-command.ts';
+import type { RunCommand } from '../linux/process/run-command.ts';
 
 const TIMEOUT_MS = 60_000;
 

@@ -1,10 +1,10 @@
 // Decides whether jobs can migrate to and from this member, and with which CRIU binary. A real dump and restore
 // decides. Until it has given a result, the table of known incompatibilities stands in.
-import { type Abi, NO_CRIU_ON_32_BIT } from '../../common/model/architecture.ts';
+import { type Abi, NO_CRIU_ON_32_BIT } from '../../common/model/cpu/architecture.ts';
 import { nextBackoffMs } from '../../common/base/backoff.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import { unmetCriuNeed } from '../../common/model/criu-versions.ts';
-import type { MigrationStatus } from '../../common/model/status.ts';
+import type { MigrationStatus } from '../../common/model/member/status.ts';
 import type { InstalledCriu } from './installed.ts';
 import type { ProbeResult } from './probe.ts';
 

@@ -1,8 +1,8 @@
 // Tests a CRIU binary by dumping and restoring a tiny process (system/criu/native/criu-probe) through the agent's page server.
 import { appendFileSync, mkdirSync, rmSync } from 'node:fs';
 import { messageOf, PlumpError } from '../../common/base/errors.ts';
-import type { BulkSocket } from '../linux/bulk-socket.ts';
-import { runShim } from '../linux/shim.ts';
+import type { BulkSocket } from '../linux/net/bulk-socket.ts';
+import { runShim } from '../linux/process/shim.ts';
 import { summarizeErrors } from './log-errors.ts';
 import { pageImages } from './wire/page-server.ts';
 

@@ -2,8 +2,8 @@
 import { readdirSync } from 'node:fs';
 import type { Clock } from '../../common/base/clock.ts';
 import { PlumpError } from '../../common/base/errors.ts';
-import { readText } from '../linux/read-text.ts';
-import { GIVE_UP_MS } from '../linux/shim.ts';
+import { readText } from '../linux/files/read-text.ts';
+import { GIVE_UP_MS } from '../linux/process/shim.ts';
 import { pollUntil } from '../../common/base/poll-until.ts';
 
 const KILL_TIMEOUT_MS = 10_000;

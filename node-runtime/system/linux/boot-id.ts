@@ -1,5 +1,5 @@
 // Reads the kernel's boot ID.
-import { readText } from './read-text.ts';
+import { readText } from './files/read-text.ts';
 
 /** A random ID that the kernel generates at each boot. */
 export function bootId(): string {

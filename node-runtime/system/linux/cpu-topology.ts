@@ -1,6 +1,6 @@
 // Reads the CPU topology and clock rates from sysfs.
-import type { LogicalCpu } from '../../common/model/speed.ts';
-import { readText } from './read-text.ts';
+import type { LogicalCpu } from '../../common/model/cpu/speed.ts';
+import { readText } from './files/read-text.ts';
 
 /** Returns the CPUs that this process may use. A CPU without sysfs data counts as its own core with unknown clock. */
 export function readCpus(directory = '/sys/devices/system/cpu', status = readText('/proc/self/status')): LogicalCpu[] {

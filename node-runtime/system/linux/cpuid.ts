@@ -1,10 +1,10 @@
 // Reads this machine's CPU features and XSAVE layout from the CPUID and XGETBV instructions. /proc/cpuinfo cannot be
 // used for this: `clearcpuid=` hides features there that programs still find and use.
-import { type CpuFacts, UNKNOWN_CPU } from '../../common/model/cpu-compatibility.ts';
-import { CPU_FEATURES } from '../../common/model/cpu-flags.ts';
-import type { CpuModel, CpuVendor } from '../../common/model/cpu-model.ts';
-import { SHIM } from './native-program.ts';
-import type { RunCommand } from './run-command.ts';
+import { type CpuFacts, UNKNOWN_CPU } from '../../common/model/cpu/cpu-compatibility.ts';
+import { CPU_FEATURES } from '../../common/model/cpu/cpu-flags.ts';
+import type { CpuModel, CpuVendor } from '../../common/model/cpu/cpu-model.ts';
+import { SHIM } from './process/native-program.ts';
+import type { RunCommand } from './process/run-command.ts';
 
 const FXSAVE_BYTES = 512;
 /** The bit of leaf 7's EDX that marks a CPU with two kinds of cores. */

@@ -1,8 +1,8 @@
 // Reads this machine's current load.
 import os from 'node:os';
-import type { MemberLoad } from '../../common/model/guest.ts';
+import type { MemberLoad } from '../../common/model/job/guest.ts';
 import { availableBytes } from './memory-state.ts';
-import { readBytes } from './read-text.ts';
+import { readBytes } from './files/read-text.ts';
 
 /** The number of tasks that are running or waiting for a CPU, not counting the reader. */
 function runnable(): number {

@@ -1,10 +1,10 @@
 // Collects the facts about this machine that a member announces.
 import { readdirSync, readFileSync } from 'node:fs';
 import os from 'node:os';
-import { type Abi } from '../../common/model/architecture.ts';
-import type { CpuFacts } from '../../common/model/cpu-compatibility.ts';
+import { type Abi } from '../../common/model/cpu/architecture.ts';
+import type { CpuFacts } from '../../common/model/cpu/cpu-compatibility.ts';
 import { readCpu } from './cpuid.ts';
-import { runCommand, type RunCommand } from './run-command.ts';
+import { runCommand, type RunCommand } from './process/run-command.ts';
 
 export interface MachineFacts extends CpuFacts {
   readonly kernel: string;

@@ -1,6 +1,6 @@
 // Reads memory usage and memory pressure from /proc.
-import { ownProtectedCache } from './cgroup-memory.ts';
-import { readText } from './read-text.ts';
+import { ownProtectedCache } from './process/cgroup-memory.ts';
+import { readText } from './files/read-text.ts';
 
 const KB = 1024;
 const MB = 1024 * KB;

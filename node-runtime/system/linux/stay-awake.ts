@@ -4,7 +4,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import type { Clock } from '../../common/base/clock.ts';
 import { pollAfter } from '../../common/base/paced-polls.ts';
-import { readText } from './read-text.ts';
+import { readText } from './files/read-text.ts';
 
 /** An inhibitor lock of systemd-logind. Disposing it releases the lock. */
 export interface Inhibitor extends Disposable {

@@ -11,16 +11,16 @@ import {
   type ControlResult,
   decodeControlResult,
   SWEEP_TIMEOUT_MS,
-} from '../../common/model/member-control.ts';
-import type { NodeView } from '../../common/model/member.ts';
-import { LEAVE_TIMES } from '../../common/model/leave-times.ts';
-import { decodeDirectories, type MountsChange } from '../../common/model/listed-mounts.ts';
+} from '../../common/model/member/member-control.ts';
+import type { NodeView } from '../../common/model/member/member.ts';
+import { LEAVE_TIMES } from '../../common/model/member/leave-times.ts';
+import { decodeDirectories, type MountsChange } from '../../common/model/job/listed-mounts.ts';
 import { decodeShares, type Share, type ShareChange } from '../../common/model/mfs.ts';
 import { PATHS } from '../../common/model/paths.ts';
-import { decodePowerResult, decodeWakeTarget, type PowerApi } from '../../common/model/power.ts';
-import { decodeSpeedView, type SpeedView } from '../../common/model/speed.ts';
-import type { Status } from '../../common/model/status.ts';
-import { decodeNumbers, type Numbers } from '../../common/model/submission.ts';
+import { decodePowerResult, decodeWakeTarget, type PowerApi } from '../../common/model/member/power.ts';
+import { decodeSpeedView, type SpeedView } from '../../common/model/cpu/speed.ts';
+import type { Status } from '../../common/model/member/status.ts';
+import { decodeNumbers, type Numbers } from '../../common/model/job/submission.ts';
 import { type CheckpointsClient, checkpointsClient } from './checkpoints-client.ts';
 import { decodeEvents, decodeNodes, decodeStatus, responseList } from './decode.ts';
 import { readEventStream } from './event-stream.ts';

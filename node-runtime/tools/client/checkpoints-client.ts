@@ -6,7 +6,7 @@ import {
   type CheckpointView,
   decodeCheckpointReport,
   decodeCheckpointView,
-} from '../../common/model/checkpoint.ts';
+} from '../../common/model/job/checkpoint.ts';
 import type { SendRequest } from './jobs-client.ts';
 
 export interface CheckpointsClient {

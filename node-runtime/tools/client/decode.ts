@@ -2,8 +2,8 @@
 import { amount, boolean, type Decoder, having, list, text } from '../../common/base/decoder.ts';
 import { messageOf, PlumpError } from '../../common/base/errors.ts';
 import type { ClusterEvent } from '../../common/model/event.ts';
-import type { NodeView } from '../../common/model/member.ts';
-import type { Status } from '../../common/model/status.ts';
+import type { NodeView } from '../../common/model/member/member.ts';
+import type { Status } from '../../common/model/member/status.ts';
 
 const anyText = text({ max: Number.POSITIVE_INFINITY });
 const anyList = list((item) => item);

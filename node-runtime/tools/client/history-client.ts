@@ -1,7 +1,7 @@
 // The client of the history routes of the local agent's API.
 import { amount, choice, type Decoder, integer, list, object, text, tuple } from '../../common/base/decoder.ts';
 import type { HistoryRecords, HistorySample, HistoryView, RecordQuery } from '../../common/model/history.ts';
-import { END_CAUSES } from '../../common/model/job.ts';
+import { END_CAUSES } from '../../common/model/job/job.ts';
 
 const count = integer();
 const decodeSample: Decoder<HistorySample> = object({

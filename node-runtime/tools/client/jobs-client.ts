@@ -12,7 +12,7 @@ import {
   type Decoder,
 } from '../../common/base/decoder.ts';
 import { PlumpError } from '../../common/base/errors.ts';
-import { END_CAUSES } from '../../common/model/job.ts';
+import { END_CAUSES } from '../../common/model/job/job.ts';
 import type {
   HostedView,
   JobView,
@@ -23,9 +23,9 @@ import type {
   QueueView,
   SweepReport,
   WhyView,
-} from '../../common/model/job.ts';
-import { decodeCores } from '../../common/model/job-spec.ts';
-import { type AutoView, decodeAutoView, decodeProcessView, type ProcessView } from '../../common/model/process.ts';
+} from '../../common/model/job/job.ts';
+import { decodeCores } from '../../common/model/job/job-spec.ts';
+import { type AutoView, decodeAutoView, decodeProcessView, type ProcessView } from '../../common/model/job/process.ts';
 
 /** The operations on jobs. All of them go through this machine's agent. */
 export interface JobsClient {

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { printed } from '../../common/cli/process-io.ts';
 import { C_CONSTANTS } from '../../common/model/c-constants.ts';
-import { INTERNAL_COMMANDS, SLURM_COMMANDS } from '../../common/model/submission.ts';
+import { INTERNAL_COMMANDS, SLURM_COMMANDS } from '../../common/model/job/submission.ts';
 
 /** Runs the program of this name, and returns its exit status. Returns undefined if there is none. */
 export function runOtherProgram([name, ...args]: readonly string[]): Promise<number> | undefined {

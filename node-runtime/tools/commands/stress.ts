@@ -24,7 +24,7 @@ names, so you can attach it to a bug report. docs/operating.md explains it.`,
     const { chooseReportFile, resultText, writeReport } = await import('./stress/output.ts');
     const { planStress } = await import('./stress/plan.ts');
     const { stress } = await import('./stress/stress.ts');
-    const { STRESS_LOAD } = await import('../../system/linux/native-program.ts');
+    const { STRESS_LOAD } = await import('../../system/linux/process/native-program.ts');
     const agent = agentClient(io.signal);
     const { jobs } = agent;
     const [nodes, places, settings] = await Promise.all([agent.nodes('missing'), jobs.places(), jobs.settings()]);

@@ -1,10 +1,10 @@
 // Chooses the members on which `plumpos stress` and `plumpos prove` run their jobs.
 import { PlumpError } from '../../common/base/errors.ts';
-import { is32Bit, NO_CRIU_ON_32_BIT } from '../../common/model/architecture.ts';
-import type { PlaceView } from '../../common/model/job.ts';
-import type { NodeView } from '../../common/model/member.ts';
-import { STANDARD_SPEED } from '../../common/model/speed.ts';
-import { leftOut32Bit, type MemberRow, membersFor } from './all.ts';
+import { is32Bit, NO_CRIU_ON_32_BIT } from '../../common/model/cpu/architecture.ts';
+import type { PlaceView } from '../../common/model/job/job.ts';
+import type { NodeView } from '../../common/model/member/member.ts';
+import { STANDARD_SPEED } from '../../common/model/cpu/speed.ts';
+import { leftOut32Bit, type MemberRow, membersFor } from './jobs/all.ts';
 
 export type TestRow = MemberRow & Pick<NodeView, 'name' | 'cpus' | 'speed'>;
 

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { EXIT, PlumpError } from '../../common/base/errors.ts';
 import { defineVerb } from '../../common/cli/verb.ts';
-import { runVerb } from './run.ts';
+import { runVerb } from './jobs/run.ts';
 
 /** The builder defines this in a bundle, which keeps the server out of the tools and lets them start quickly. */
 declare const PLUMPOS_WEB_BUNDLE: string | undefined;

@@ -1,7 +1,7 @@
 // Decides as which user `plumpos all` and `plumpos prove` run their jobs.
 import type { SpawnOptions } from 'node:child_process';
 import { PlumpError } from '../../common/base/errors.ts';
-import type { NodeView } from '../../common/model/member.ts';
+import type { NodeView } from '../../common/model/member/member.ts';
 
 /** The caller, a named user of this PC, or `plump`, which is a separate case because a node has no runuser. */
 export type RunAs = 'caller' | 'plump' | { readonly user: string };

@@ -3,13 +3,13 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import path from 'node:path';
 import { messageOf, PlumpError } from '../../common/base/errors.ts';
 import { MFS } from '../../common/model/mfs.ts';
-import type { NodeConfig } from '../../common/model/node-config.ts';
+import type { NodeConfig } from '../../common/model/member/node-config.ts';
 import { PATHS } from '../../common/model/paths.ts';
-import { readKeyFile, writeKeyFile } from '../../system/linux/key-file.ts';
-import { closeHpcMount } from '../../system/linux/hpc-mount.ts';
-import { closeMfsMount } from '../../system/linux/mfs-mount.ts';
-import { removeNamespace } from '../../system/linux/netns.ts';
-import { writeDurably } from '../../system/linux/durable.ts';
+import { readKeyFile, writeKeyFile } from '../../system/linux/files/key-file.ts';
+import { closeHpcMount } from '../../system/linux/files/hpc-mount.ts';
+import { closeMfsMount } from '../../system/linux/files/mfs-mount.ts';
+import { removeNamespace } from '../../system/linux/net/netns.ts';
+import { writeDurably } from '../../system/linux/files/durable.ts';
 import {
   type HeadLink,
   headLinks,

@@ -9,7 +9,7 @@ import { createZstdDecompress } from 'node:zlib';
 import { PlumpError } from '../../common/base/errors.ts';
 import { pathsFrom, findUntrustedPath } from '../../common/base/trusted-path.ts';
 import { PATHS } from '../../common/model/paths.ts';
-import { flush, swapIn } from '../../system/linux/durable.ts';
+import { flush, swapIn } from '../../system/linux/files/durable.ts';
 
 /** The tree's programs find their loader and libraries below this directory by absolute path. */
 export const HEAD_TREE = '/usr/lib/plumpos';

@@ -7,9 +7,9 @@ import { appendFileSync, closeSync, existsSync, openSync, renameSync, rmSync } f
 import path from 'node:path';
 import { messageOf, PlumpError } from '../../common/base/errors.ts';
 import { PATHS } from '../../common/model/paths.ts';
-import { readNodeConfig } from '../../system/linux/node-config-file.ts';
-import { readText } from '../../system/linux/read-text.ts';
-import { writeDurably } from '../../system/linux/durable.ts';
+import { readNodeConfig } from '../../system/linux/files/node-config-file.ts';
+import { readText } from '../../system/linux/files/read-text.ts';
+import { writeDurably } from '../../system/linux/files/durable.ts';
 import {
   activateHead,
   HEAD_CONFIG,

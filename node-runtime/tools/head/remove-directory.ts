@@ -1,8 +1,8 @@
 // Deletes a directory of PlumpOS without deleting through a mount below it.
 import { rmSync } from 'node:fs';
 import { PlumpError } from '../../common/base/errors.ts';
-import { readMounts } from '../../system/linux/mount-table.ts';
-import { unmount } from '../../system/linux/mounts.ts';
+import { readMounts } from '../../system/linux/files/mount-table.ts';
+import { unmount } from '../../system/linux/files/mounts.ts';
 
 /**
  * Unmounts everything below the directory, then deletes it. A killed agent may have left an export there, which is a

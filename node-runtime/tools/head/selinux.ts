@@ -1,7 +1,7 @@
 // Gives a head's files the SELinux labels that the machine's policy wants.
 import { existsSync } from 'node:fs';
 import { messageOf } from '../../common/base/errors.ts';
-import { runCommand } from '../../system/linux/run-command.ts';
+import { runCommand } from '../../system/linux/process/run-command.ts';
 
 /**
  * New files inherit the label of their directory. Below /usr/lib that is `lib_t`, with which systemd would start the

@@ -1,7 +1,7 @@
 // Writes a systemd unit with a checksum, which later shows whether the PC's owner has edited it.
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
-import { writeDurably } from '../../system/linux/durable.ts';
+import { writeDurably } from '../../system/linux/files/durable.ts';
 
 const HEADER = "# 'plumpos join' replaces this file; 'systemctl edit' makes lasting changes. Checksum: ";
 /** The checksums of the units that releases wrote without the header. */

@@ -1,5 +1,5 @@
 // The command line with which dnsmasq boots PCs, and the meaning of its log.
-import type { LanInterface } from '../../system/linux/lan-interfaces.ts';
+import type { LanInterface } from '../../system/linux/net/lan-interfaces.ts';
 import { encodeRequest } from '../../network/nic/wire/codec.ts';
 import { OPTION, readOptions } from '../../network/nic/wire/options.ts';
 import type { AddressRange } from './network-choice.ts';

@@ -1,9 +1,9 @@
 // Checks the options of `plumpos serve` that describe the network: the interface, the address range and the PCs.
 import { PlumpError } from '../../common/base/errors.ts';
 import { shellWord } from '../../common/base/shell-word.ts';
-import type { LanInterface } from '../../system/linux/lan-interfaces.ts';
-import { runCommand } from '../../system/linux/run-command.ts';
-import { addressNumber, isDotted } from '../../common/model/ipv4.ts';
+import type { LanInterface } from '../../system/linux/net/lan-interfaces.ts';
+import { runCommand } from '../../system/linux/process/run-command.ts';
+import { addressNumber, isDotted } from '../../common/model/net/ipv4.ts';
 import { addressCommand } from '../../network/nic/linux/address-advice.ts';
 import { readAddresses } from '../../network/nic/linux/addresses.ts';
 

@@ -2,8 +2,8 @@
 import { randomInt } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
 import { PlumpError } from '../../common/base/errors.ts';
-import type { LanInterface } from '../../system/linux/lan-interfaces.ts';
-import type { Instruction } from '../../system/linux/socket-filter.ts';
+import type { LanInterface } from '../../system/linux/net/lan-interfaces.ts';
+import type { Instruction } from '../../system/linux/net/socket-filter.ts';
 import { openPacketSocket, type PacketSocket } from '../../network/nic/linux/packet-socket.ts';
 import { encodeRequest } from '../../network/nic/wire/codec.ts';
 import { broadcastPacket } from '../../network/nic/wire/udp-frame.ts';

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:
 import path from 'node:path';
 import { PlumpError } from '../../common/base/errors.ts';
 import { findHeadTree, unpackHeadTree } from '../head/head-tree.ts';
-import { MOUNT, mount } from '../../system/linux/mounts.ts';
+import { MOUNT, mount } from '../../system/linux/files/mounts.ts';
 
 /** Every system has this directory, and nothing that the server uses is in it. */
 export const PRIVATE_DIRECTORY = '/dev/shm';

@@ -1,7 +1,7 @@
 // Notices when the address that `plumpos serve` uses is gone.
 import { setTimeout as wait } from 'node:timers/promises';
 import { PlumpError } from '../../common/base/errors.ts';
-import { type LanInterface, lanInterfaces } from '../../system/linux/lan-interfaces.ts';
+import { type LanInterface, lanInterfaces } from '../../system/linux/net/lan-interfaces.ts';
 import { addressHint } from './network-choice.ts';
 
 /** An address comes back within this time after a cable has been plugged in again. */

@@ -1,6 +1,6 @@
 // The balancing efficiency that the overview shows.
-import type { NodeView } from '../../common/model/member.ts';
-import { STANDARD_SPEED } from '../../common/model/speed.ts';
+import type { NodeView } from '../../common/model/member/member.ts';
+import { STANDARD_SPEED } from '../../common/model/cpu/speed.ts';
 
 type Loaded = Pick<NodeView, 'load' | 'speed' | 'cpus' | 'blocked'>;
 

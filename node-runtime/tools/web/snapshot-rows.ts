@@ -1,10 +1,10 @@
 // Converts the agent's members, jobs and events into the rows of the page.
 import { durationText } from '../../common/base/duration.ts';
-import type { TypedNode } from '../../common/model/cpu-types.ts';
+import type { TypedNode } from '../../common/model/cpu/cpu-types.ts';
 import type { ClusterEvent } from '../../common/model/event.ts';
-import type { JobView } from '../../common/model/job.ts';
-import type { MemberSettings } from '../../common/model/member-control.ts';
-import { homeRoleBlocker } from '../../common/model/roles.ts';
+import type { JobView } from '../../common/model/job/job.ts';
+import type { MemberSettings } from '../../common/model/member/member-control.ts';
+import { homeRoleBlocker } from '../../common/model/member/roles.ts';
 import { demandOf } from './efficiency.ts';
 import type { JobRow, LogEntry, MemberRow } from './wire.ts';
 

@@ -1,11 +1,11 @@
 // Builds snapshots of the cluster. Whatever is slow or costly to ask for is refreshed less often, in the background.
 import { messageOf, PlumpError } from '../../common/base/errors.ts';
-import { withCpuTypes } from '../../common/model/cpu-types.ts';
+import { withCpuTypes } from '../../common/model/cpu/cpu-types.ts';
 import type { ClusterEvent } from '../../common/model/event.ts';
 import type { HistorySample } from '../../common/model/history.ts';
-import type { JobView } from '../../common/model/job.ts';
-import type { ControlResult, MemberSettings } from '../../common/model/member-control.ts';
-import type { SweepView } from '../../common/model/submission.ts';
+import type { JobView } from '../../common/model/job/job.ts';
+import type { ControlResult, MemberSettings } from '../../common/model/member/member-control.ts';
+import type { SweepView } from '../../common/model/job/submission.ts';
 import { efficiencyOf } from './efficiency.ts';
 import { jobRow, logEntries, memberRow } from './snapshot-rows.ts';
 import type { WebCluster } from './web-cluster.ts';

@@ -1,12 +1,12 @@
 // The interface between the web server and the cluster that it shows. The local agent and the demo implement it.
 import type { ClusterEvent } from '../../common/model/event.ts';
 import type { HistoryView } from '../../common/model/history.ts';
-import type { JobPolicyRequest, JobView, MoveReport, QueueView, WhyView } from '../../common/model/job.ts';
-import type { ControlRequest, ControlResult } from '../../common/model/member-control.ts';
-import type { NodeView } from '../../common/model/member.ts';
-import type { PowerApi } from '../../common/model/power.ts';
-import type { Status } from '../../common/model/status.ts';
-import type { SweepView } from '../../common/model/submission.ts';
+import type { JobPolicyRequest, JobView, MoveReport, QueueView, WhyView } from '../../common/model/job/job.ts';
+import type { ControlRequest, ControlResult } from '../../common/model/member/member-control.ts';
+import type { NodeView } from '../../common/model/member/member.ts';
+import type { PowerApi } from '../../common/model/member/power.ts';
+import type { Status } from '../../common/model/member/status.ts';
+import type { SweepView } from '../../common/model/job/submission.ts';
 import type { Output, Refusals, RunRow } from './wire.ts';
 
 /** A job to start. */

@@ -1,10 +1,10 @@
 // The JSON that the web server sends to its page. Times are milliseconds since 1970.
 import type { OptionTable } from '../../common/cli/options.ts';
 import type { HistoryEnd, HistoryMark, HistoryMove, Period } from '../../common/model/history.ts';
-import type { JobState, JobView } from '../../common/model/job.ts';
-import type { MemberSettings } from '../../common/model/member-control.ts';
-import type { MemberState } from '../../common/model/member.ts';
-import type { SweepView } from '../../common/model/submission.ts';
+import type { JobState, JobView } from '../../common/model/job/job.ts';
+import type { MemberSettings } from '../../common/model/member/member-control.ts';
+import type { MemberState } from '../../common/model/member/member.ts';
+import type { SweepView } from '../../common/model/job/submission.ts';
 
 /** In a larger cluster the overview has no room for charts, so the members' trends are not sent. */
 export const MAX_MEMBERS_WITH_TRENDS = 40;

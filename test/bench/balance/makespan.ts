@@ -1,7 +1,7 @@
 // Compares PlumpOS with GNU parallel on unequal PCs: a batch of short jobs, and one long job per CPU.
 import { readFileSync } from 'node:fs';
 import { openTools } from '#builder/host/open-tools.ts';
-import type { MoveReport } from '#runtime/common/model/job.ts';
+import type { MoveReport } from '#runtime/common/model/job/job.ts';
 import { CAN_RUN_NATIVE } from '../../helpers/lab.ts';
 import { HeadsLab } from '../heads-lab.ts';
 import { hostText } from '../host-text.ts';

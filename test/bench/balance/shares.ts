@@ -1,5 +1,5 @@
 // Measures whether nodes of unequal speed do work in proportion to their measured speeds.
-import type { NodeView } from '#runtime/common/model/member.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { LabUnderTest } from '../../helpers/lab.ts';
 import { hostText } from '../host-text.ts';
 

@@ -1,5 +1,5 @@
 // Makes a head of a lab announce fewer CPU features than it has.
-import { CPU_FEATURES } from '#runtime/common/model/cpu-flags.ts';
+import { CPU_FEATURES } from '#runtime/common/model/cpu/cpu-flags.ts';
 import type { Head, HeadsLab } from '../heads-lab.ts';
 
 const SHIM = '/usr/lib/plumpos/bin/shim';

@@ -1,5 +1,5 @@
 // Times the migrations of PlumpOS.
-import type { MoveReport } from '#runtime/common/model/job.ts';
+import type { MoveReport } from '#runtime/common/model/job/job.ts';
 import type { HeadsLab } from '../heads-lab.ts';
 
 /** A migration's report, with the longest gap in the job's output. */

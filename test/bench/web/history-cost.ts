@@ -5,8 +5,8 @@ import path from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
 import { VirtualClock } from '#runtime/policy/balance/simulator/virtual-clock.ts';
 import { History } from '#runtime/policy/history/history.ts';
-import type { JobView } from '#runtime/common/model/job.ts';
-import type { NodeView } from '#runtime/common/model/member.ts';
+import type { JobView } from '#runtime/common/model/job/job.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { tableText } from '#runtime/common/terminal/table.ts';
 
 const MINUTES = 70;

@@ -3,8 +3,8 @@ import { globSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } f
 import path from 'node:path';
 import test from 'ava';
 import { openTools } from '#builder/host/open-tools.ts';
-import { chosenModules } from '#builder/steps/pack-modules.ts';
-import { inspectKernel } from '#builder/steps/prepare-kernels.ts';
+import { chosenModules } from '#builder/steps/kernel/pack-modules.ts';
+import { inspectKernel } from '#builder/steps/kernel/prepare-kernels.ts';
 import { bzImage } from '../../helpers/kernel-bytes.ts';
 import { type OwnKernel, ownKernel, type Spoil, writeBuildTree, writeKernelFolder } from '../../helpers/own-kernel.ts';
 import { type Refusal, refuses, Workplace } from '../../helpers/workplace.ts';

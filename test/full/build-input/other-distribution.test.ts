@@ -1,8 +1,8 @@
 // Builds with the apt configuration of Ubuntu and Mint: their sources, and none of Debian's keys.
 import { copyFileSync } from 'node:fs';
 import test from 'ava';
-import { debianKeyring } from '#builder/host/debian-keyring.ts';
-import { environmentSources } from '#builder/host/debian-sources.ts';
+import { debianKeyring } from '#builder/host/apt/debian-keyring.ts';
+import { environmentSources } from '#builder/host/apt/debian-sources.ts';
 import { Workplace } from '../../helpers/workplace.ts';
 
 const SOURCES = {

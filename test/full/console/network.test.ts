@@ -6,7 +6,7 @@ import path from 'node:path';
 import test from 'ava';
 import { typeText } from '#builder/lab/type-text.ts';
 import type { Vm } from '#builder/lab/types.ts';
-import type { Status } from '#runtime/common/model/status.ts';
+import type { Status } from '#runtime/common/model/member/status.ts';
 import { withBoot } from '../../helpers/boots.ts';
 import { screenWith } from '../../helpers/node-screen.ts';
 

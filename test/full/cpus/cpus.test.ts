@@ -1,6 +1,6 @@
 // Jobs are adapted when they move from a head with every CPU feature to three older CPUs.
 import test from 'ava';
-import type { TypedNode } from '#runtime/common/model/cpu-types.ts';
+import type { TypedNode } from '#runtime/common/model/cpu/cpu-types.ts';
 import { installCpuCases, runCases } from '../../helpers/cpu-cases.ts';
 import { jobFile } from '../../helpers/job-scripts.ts';
 import { upForJobs } from '../../helpers/jobs-room.ts';

@@ -3,7 +3,7 @@
 import path from 'node:path';
 import test from 'ava';
 import { execa } from 'execa';
-import type { Status } from '#runtime/common/model/status.ts';
+import type { Status } from '#runtime/common/model/member/status.ts';
 import { finalFolder } from '../../helpers/boots.ts';
 import { LabUnderTest } from '../../helpers/lab.ts';
 import { migratePipeline } from '../../helpers/plain-lab.ts';

@@ -1,6 +1,6 @@
 // Hosts enforce a guest's limits, follow home's disks, and report one that is full.
 import test from 'ava';
-import type { HostedView } from '#runtime/common/model/job.ts';
+import type { HostedView } from '#runtime/common/model/job/job.ts';
 import { withoutMoves } from '../../helpers/job-output.ts';
 import { script } from '../../helpers/job-scripts.ts';
 import { disksForHome, migrate, onlyJob } from '../../helpers/jobs-room.ts';

@@ -1,6 +1,6 @@
 // A job at home starts jobs of its own, and workers and their master reach each other.
 import test from 'ava';
-import type { JobView } from '#runtime/common/model/job.ts';
+import type { JobView } from '#runtime/common/model/job/job.ts';
 import { KILL_RELAY, killAgent } from '../../helpers/agents.ts';
 import { upForJobs } from '../../helpers/jobs-room.ts';
 import { LabUnderTest, nativeOr } from '../../helpers/lab.ts';

@@ -1,7 +1,7 @@
 // The kernel's limits on memory end a job as a whole, and its records name that cause.
 import test from 'ava';
 import type { HistoryEnd } from '#runtime/common/model/history.ts';
-import type { JobView } from '#runtime/common/model/job.ts';
+import type { JobView } from '#runtime/common/model/job/job.ts';
 import { virtualLabForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
 
 const lab = virtualLabForJobs();

@@ -1,7 +1,7 @@
 // An adaptive member yields to its owner. This needs a keyboard and the shipped kernel's CPU controller.
 import test from 'ava';
-import type { ControlResult } from '#runtime/common/model/member-control.ts';
-import { POOL_DEFAULTS } from '#runtime/common/model/roles.ts';
+import type { ControlResult } from '#runtime/common/model/member/member-control.ts';
+import { POOL_DEFAULTS } from '#runtime/common/model/member/roles.ts';
 import { script } from '../../helpers/job-scripts.ts';
 import { lastSeq, movesAfter } from '../../helpers/lab-events.ts';
 import { testNothingLeftBehind, virtualLabForBalancing } from '../../helpers/lab-fixtures.ts';

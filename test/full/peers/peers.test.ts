@@ -1,6 +1,6 @@
 // A head on another network joins through one address, and runs and migrates jobs. The node n3 is the router.
 import test, { type ExecutionContext } from 'ava';
-import { PROTOCOL } from '#runtime/common/model/member.ts';
+import { PROTOCOL } from '#runtime/common/model/member/member.ts';
 import { upForJobs } from '../../helpers/jobs-room.ts';
 import { LabUnderTest, nativeOr } from '../../helpers/lab.ts';
 import { aliceRuns, giveAlice } from '../../helpers/migration-checks.ts';

@@ -4,7 +4,7 @@ import path from 'node:path';
 import test from 'ava';
 import { execa } from 'execa';
 import { largeTmp } from '#builder/host/large-tmp.ts';
-import { readKeyFile } from '#runtime/system/linux/key-file.ts';
+import { readKeyFile } from '#runtime/system/linux/files/key-file.ts';
 import { encodeJoinCode } from '#runtime/common/model/join-code.ts';
 import { finalFolder } from '../../helpers/boots.ts';
 import { LabUnderTest } from '../../helpers/lab.ts';

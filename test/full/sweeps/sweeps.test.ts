@@ -1,6 +1,6 @@
 // A detached sweep belongs to the head: it outlives its terminal, its processes, the agent and a power cut.
 import test from 'ava';
-import type { SweepView } from '#runtime/common/model/submission.ts';
+import type { SweepView } from '#runtime/common/model/job/submission.ts';
 import { killAgent } from '../../helpers/agents.ts';
 import { upForJobs } from '../../helpers/jobs-room.ts';
 import { LabUnderTest, nativeOr } from '../../helpers/lab.ts';

@@ -1,6 +1,6 @@
 // A node on battery sends its guests away, and a head reboots nodes whose protocol is not its own.
 import test from 'ava';
-import { FIRST_DIRECT_PROTOCOL, PROTOCOL } from '#runtime/common/model/member.ts';
+import { FIRST_DIRECT_PROTOCOL, PROTOCOL } from '#runtime/common/model/member/member.ts';
 import { finalFolder } from '../../helpers/boots.ts';
 import { upForJobs } from '../../helpers/jobs-room.ts';
 import { LabUnderTest, nativeOr } from '../../helpers/lab.ts';

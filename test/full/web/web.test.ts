@@ -1,6 +1,6 @@
 // A real head serves the page: a job is started and dragged between two nodes, and `ctl --on` and the history work.
 import test from 'ava';
-import type { ControlResult } from '#runtime/common/model/member-control.ts';
+import type { ControlResult } from '#runtime/common/model/member/member-control.ts';
 import { killAgent } from '../../helpers/agents.ts';
 import { startBrowser } from '../../helpers/browser.ts';
 import { labForJobs } from '../../helpers/lab-fixtures.ts';

@@ -1,7 +1,7 @@
 // The table of faults that the tests inject at every step of a start or migration in a MoveRoom.
 import os from 'node:os';
 import type { Job } from '#runtime/jobs/job/core/job.ts';
-import { bringHome } from '#runtime/agent/sweep.ts';
+import { bringHome } from '#runtime/agent/jobs/sweep.ts';
 import { MoveRoom } from './move-room.ts';
 
 /** The source and target of a migration, and whether the job holds a file lock. */

@@ -1,5 +1,5 @@
 // Home's files in a MoveRoom. Each job writes consecutive numbers to its own file, and may hold a lock on it.
-import type { GuestRef } from '#runtime/common/model/guest.ts';
+import type { GuestRef } from '#runtime/common/model/job/guest.ts';
 import type { MemoryHost } from './memory-host.ts';
 import { RememberedMembers } from './remembered-members.ts';
 

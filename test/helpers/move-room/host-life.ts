@@ -1,7 +1,7 @@
 // What the hosts in a MoveRoom do on their own: report ended guests and kill abandoned ones, like jobs/host/watch-guests.ts.
 import os from 'node:os';
 import { sleep } from '#runtime/common/base/clock.ts';
-import type { GuestRef } from '#runtime/common/model/guest.ts';
+import type { GuestRef } from '#runtime/common/model/job/guest.ts';
 import { exitOf, type MemoryGuest } from './memory-guest.ts';
 import type { MemoryHost } from './memory-host.ts';
 import type { MoveRoom } from './move-room.ts';

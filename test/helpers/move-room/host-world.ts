@@ -1,8 +1,8 @@
 // What an in-memory host needs from its MoveRoom, and the small helpers of its operations.
 import type { Clock } from '#runtime/common/base/clock.ts';
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import type { GuestRef } from '#runtime/common/model/guest.ts';
-import type { HostOps, ImageReceiver } from '#runtime/common/model/guest-ops.ts';
+import type { GuestRef } from '#runtime/common/model/job/guest.ts';
+import type { HostOps, ImageReceiver } from '#runtime/common/model/job/guest-ops.ts';
 import type { HomeFiles } from './home-files.ts';
 import type { MemoryImage } from './memory-guest.ts';
 import type { MemoryHost } from './memory-host.ts';

@@ -1,6 +1,6 @@
 // Lets the jobs of a MoveRoom use CPU time and memory, and end.
 import type { Job } from '#runtime/jobs/job/core/job.ts';
-import type { GuestUsage } from '#runtime/common/model/guest.ts';
+import type { GuestUsage } from '#runtime/common/model/job/guest.ts';
 import type { MemoryGuest } from './memory-guest.ts';
 import type { MoveRoom } from './move-room.ts';
 

@@ -1,6 +1,6 @@
 // The state of a guest on an in-memory host.
-import type { GuestExit, GuestRef, GuestUsage, GuestView, Hold, Reservation } from '#runtime/common/model/guest.ts';
-import type { JobSpec } from '#runtime/common/model/job-spec.ts';
+import type { GuestExit, GuestRef, GuestUsage, GuestView, Hold, Reservation } from '#runtime/common/model/job/guest.ts';
+import type { JobSpec } from '#runtime/common/model/job/job-spec.ts';
 
 /** A copy of a job. `memory` is the program's counter, which must survive a migration. */
 export interface MemoryGuest {

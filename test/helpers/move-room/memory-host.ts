@@ -12,10 +12,10 @@ import type {
   LaneOffer,
   PrecopyRecord,
   Reservation,
-} from '#runtime/common/model/guest.ts';
-import type { HostOps } from '#runtime/common/model/guest-ops.ts';
-import type { Finding } from '#runtime/common/model/cpu-rules.ts';
-import type { JobSpec, JobTraits } from '#runtime/common/model/job-spec.ts';
+} from '#runtime/common/model/job/guest.ts';
+import type { HostOps } from '#runtime/common/model/job/guest-ops.ts';
+import type { Finding } from '#runtime/common/model/cpu/cpu-rules.ts';
+import type { JobSpec, JobTraits } from '#runtime/common/model/job/job-spec.ts';
 import { type HostFault, type HostWorld, key, refused } from './host-world.ts';
 import { type MemoryGuest, type MemoryImage, reservedGuest } from './memory-guest.ts';
 import { MemoryLanes } from './memory-lanes.ts';

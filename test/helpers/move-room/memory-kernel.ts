@@ -5,8 +5,8 @@ import type {
   MountFate,
   PublishedPort,
   RouteTarget,
-} from '#runtime/common/model/guest-ops.ts';
-import type { JobUser } from '#runtime/common/model/job-spec.ts';
+} from '#runtime/common/model/job/guest-ops.ts';
+import type { JobUser } from '#runtime/common/model/job/job-spec.ts';
 import { jobSpec } from '../job-spec.ts';
 
 export class MemoryKernel implements HomeKernel {

@@ -1,6 +1,6 @@
 // The lanes that an in-memory host keeps. They last no longer than the agent that has kept them.
 import type { Clock } from '#runtime/common/base/clock.ts';
-import { type GuestExit, type GuestRef, type LaneOffer, laneRef } from '#runtime/common/model/guest.ts';
+import { type GuestExit, type GuestRef, type LaneOffer, laneRef } from '#runtime/common/model/job/guest.ts';
 import { key } from './host-world.ts';
 import { exitOf, type MemoryGuest } from './memory-guest.ts';
 

@@ -6,10 +6,10 @@ import type { HomeDeps, RelayTable } from '#runtime/jobs/home/core/home-deps.ts'
 import { Home } from '#runtime/jobs/home/core/home.ts';
 import type { Job } from '#runtime/jobs/job/core/job.ts';
 import type { StartAnswer } from '#runtime/jobs/home/core/hooks.ts';
-import type { HomeKernel, HomeOps } from '#runtime/common/model/guest-ops.ts';
+import type { HomeKernel, HomeOps } from '#runtime/common/model/job/guest-ops.ts';
 import type { EndedJob } from '#runtime/common/model/history.ts';
-import type { SweepReport } from '#runtime/common/model/job.ts';
-import { expelGuests } from '#runtime/agent/sweep.ts';
+import type { SweepReport } from '#runtime/common/model/job/job.ts';
+import { expelGuests } from '#runtime/agent/jobs/sweep.ts';
 import { seededRandom } from '#runtime/common/base/seeded-random.ts';
 import { VirtualClock } from '../virtual-clock.ts';
 import { Deputies } from './deputies.ts';
@@ -26,7 +26,7 @@ import { hostConnections } from './host-connections.ts';
 import { failsOnce, homeOverWire, type MessageFault, killable, transfer } from './wire.ts';
 
 const TICK_MS = 500;
-/** The time that agent/jobs.ts gives guests to leave. */
+/** The time that agent/jobs/jobs.ts gives guests to leave. */
 const LEAVE_MS = 5000;
 const MAX_MS = 15 * 60_000;
 

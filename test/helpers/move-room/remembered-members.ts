@@ -1,5 +1,5 @@
 // An in-memory replacement for the file in which a home's agent saves the known members.
-import type { MemberMemory, SeenMember } from '#runtime/jobs/home/core/host-liveness.ts';
+import type { MemberMemory, SeenMember } from '#runtime/jobs/home/core/hosts/host-liveness.ts';
 
 export class RememberedMembers implements MemberMemory {
   writes = 0;

@@ -1,10 +1,10 @@
 // A member of a MoveRoom, and how it appears in the member list and as a placement candidate.
 import type { HostRequestGuard } from '#runtime/jobs/host/core/host-request-guard.ts';
-import type { Candidate } from '#runtime/jobs/home/core/placement.ts';
-import { NO_CRIU_ON_32_BIT } from '#runtime/common/model/architecture.ts';
-import type { XsaveLayout } from '#runtime/common/model/cpu-compatibility.ts';
-import type { CpuModel } from '#runtime/common/model/cpu-model.ts';
-import type { NodeView } from '#runtime/common/model/member.ts';
+import type { Candidate } from '#runtime/jobs/home/core/start/placement.ts';
+import { NO_CRIU_ON_32_BIT } from '#runtime/common/model/cpu/architecture.ts';
+import type { XsaveLayout } from '#runtime/common/model/cpu/cpu-compatibility.ts';
+import type { CpuModel } from '#runtime/common/model/cpu/cpu-model.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { memberEntry } from '../member-room.ts';
 import type { MemoryHost } from './memory-host.ts';
 

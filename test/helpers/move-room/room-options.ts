@@ -1,7 +1,7 @@
 // The options of a MoveRoom.
 import type { CaptureOps } from '#runtime/jobs/home/core/capture-ops.ts';
 import type { HomeBalance } from '#runtime/jobs/home/core/home-deps.ts';
-import type { HostOps } from '#runtime/common/model/guest-ops.ts';
+import type { HostOps } from '#runtime/common/model/job/guest-ops.ts';
 import type { MemoryHost } from './memory-host.ts';
 
 /** Connects balancers to the members of a MoveRoom. */

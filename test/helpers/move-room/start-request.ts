@@ -1,10 +1,10 @@
 // The default settings and start requests of a MoveRoom.
 import type { HomeSettings } from '#runtime/jobs/home/core/home-deps.ts';
-import type { StartRequest } from '#runtime/jobs/home/core/new-job.ts';
+import type { StartRequest } from '#runtime/jobs/home/core/start/new-job.ts';
 import type { Job, JobOptions } from '#runtime/jobs/job/core/job.ts';
-import type { ProgramNeeds } from '#runtime/common/model/architecture.ts';
-import type { JobMask } from '#runtime/common/model/job-mask.ts';
-import type { JobSpec } from '#runtime/common/model/job-spec.ts';
+import type { ProgramNeeds } from '#runtime/common/model/cpu/architecture.ts';
+import type { JobMask } from '#runtime/common/model/job/job-mask.ts';
+import type { JobSpec } from '#runtime/common/model/job/job-spec.ts';
 import { jobSpec } from '../job-spec.ts';
 import { jobFromStored, storedJob } from '#runtime/jobs/home/wire/journal-entry.ts';
 

@@ -2,7 +2,7 @@
 import type { Clock } from '#runtime/common/base/clock.ts';
 import { sleep } from '#runtime/common/base/clock.ts';
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import type { HomeOps, HostOps } from '#runtime/common/model/guest-ops.ts';
+import type { HomeOps, HostOps } from '#runtime/common/model/job/guest-ops.ts';
 import { type MemoryHost, NEVER } from './memory-host.ts';
 
 export type MessageFault = 'lost' | 'answer lost' | 'late' | 'sent twice';

@@ -1,6 +1,6 @@
 // Adapts processes on this machine's real CPU, which can have what no emulated one has: AVX-512 and XSAVEC.
 import test from 'ava';
-import { MATH_FEATURES } from '#runtime/common/model/cpu-rules.ts';
+import { MATH_FEATURES } from '#runtime/common/model/cpu/cpu-rules.ts';
 import { guardCases, NO_FMA4 } from '../../helpers/guard-cases.ts';
 import type { GuardedJob } from '../../helpers/guarded-job.ts';
 

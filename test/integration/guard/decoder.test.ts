@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
-import type { CodeTrait } from '#runtime/common/model/cpu-rules.ts';
+import type { CodeTrait } from '#runtime/common/model/cpu/cpu-rules.ts';
 import { compileC } from '../../helpers/compile-c.ts';
 import { disassemble, everyOpcode, rejected } from '../../helpers/disassembly.ts';
 import { testTools } from '../../helpers/test-tools.ts';

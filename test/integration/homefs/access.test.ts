@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
-import { readText } from '#runtime/system/linux/read-text.ts';
+import { readText } from '#runtime/system/linux/files/read-text.ts';
 import { HomefsRig, type Host } from '../../helpers/homefs-rig.ts';
 
 /** The server may close a file's descriptor meanwhile, which then reads as empty. */

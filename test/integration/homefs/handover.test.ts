@@ -2,8 +2,8 @@
 import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
-import { readMounts } from '#runtime/system/linux/mount-table.ts';
-import { processState } from '#runtime/system/linux/process-state.ts';
+import { readMounts } from '#runtime/system/linux/files/mount-table.ts';
+import { processState } from '#runtime/system/linux/process/process-state.ts';
 import { HomefsRig, type Host } from '../../helpers/homefs-rig.ts';
 
 const JOB = '0badcafe';

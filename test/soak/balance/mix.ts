@@ -1,6 +1,6 @@
 // Drives `plumpos soak balance`: starts the arriving jobs, and collects moves, idle times and verdicts.
 import { setTimeout as wait } from 'node:timers/promises';
-import type { JobView } from '#runtime/common/model/job.ts';
+import type { JobView } from '#runtime/common/model/job/job.ts';
 import type { LabUnderTest } from '../../helpers/lab.ts';
 import { JobsOnHead } from '../migrate/jobs-on-head.ts';
 import type { JobPlan } from '../migrate/kinds.ts';

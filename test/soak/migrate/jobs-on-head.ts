@@ -1,8 +1,8 @@
 // Starts, migrates and inspects the soak jobs on a lab head, using the programs in test/fixtures/soak.
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import type { CheckpointView } from '#runtime/common/model/checkpoint.ts';
-import type { JobView } from '#runtime/common/model/job.ts';
+import type { CheckpointView } from '#runtime/common/model/job/checkpoint.ts';
+import type { JobView } from '#runtime/common/model/job/job.ts';
 import type { AgentAnswer } from '../../helpers/agent-lines.ts';
 import type { LabUnderTest } from '../../helpers/lab.ts';
 import type { JobPlan } from './kinds.ts';

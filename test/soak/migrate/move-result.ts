@@ -1,5 +1,5 @@
 // Classifies the agent's answer to a migration request for the soak report.
-import type { MoveReport } from '#runtime/common/model/job.ts';
+import type { MoveReport } from '#runtime/common/model/job/job.ts';
 import type { AgentAnswer } from '../../helpers/agent-lines.ts';
 
 export type MoveResult =

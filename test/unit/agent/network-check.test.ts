@@ -1,5 +1,5 @@
 import test from 'ava';
-import type { NicStatus } from '#runtime/common/model/status.ts';
+import type { NicStatus } from '#runtime/common/model/member/status.ts';
 import { microcodeChecks, networkCheck } from '#runtime/agent/member-status.ts';
 
 function nic(name: string, state: string, address?: string): NicStatus {

@@ -5,7 +5,7 @@ import path from 'node:path';
 import test from 'ava';
 import { execa } from 'execa';
 import { sweepCache } from '#builder/cache/sweep-cache.ts';
-import { unpackDebs } from '#builder/host/unpack-deb.ts';
+import { unpackDebs } from '#builder/host/apt/unpack-deb.ts';
 
 const DAY = 86_400;
 

@@ -7,7 +7,7 @@ import path from 'node:path';
 import { gzipSync } from 'node:zlib';
 import test from 'ava';
 import { execa } from 'execa';
-import { bundle } from '#builder/steps/bundle-runtime.ts';
+import { bundle } from '#builder/steps/programs/bundle-runtime.ts';
 
 test('only web.cjs holds the server and the page, which is under 100 kB gzipped', async (t) => {
   using directory = mkdtempDisposableSync(path.join(os.tmpdir(), 'plumpos-bundle-'));

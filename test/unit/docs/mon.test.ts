@@ -1,8 +1,8 @@
 // Checks, and on request regenerates, the `plumpos mon` example in the docs.
 import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import { type MonView, monPicture } from '#runtime/tools/commands/mon-picture.ts';
-import type { NodeView } from '#runtime/common/model/member.ts';
+import { type MonView, monPicture } from '#runtime/tools/commands/mon/mon-picture.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { SEEN_MEMBERS, SEEN_MOVES } from '../../helpers/seen-members.ts';
 
 const VIEW: MonView = { kind: 'load', dead: true, totals: false, from: 0 };

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
 import { VERSION } from '#runtime/common/base/version.ts';
-import { ENTRY_LIMITS } from '#runtime/common/model/gossip-message.ts';
+import { ENTRY_LIMITS } from '#runtime/common/model/member/gossip-message.ts';
 
 const textOf = (file: string) => readFileSync(path.resolve(import.meta.dirname, '../../..', file), 'utf8');
 

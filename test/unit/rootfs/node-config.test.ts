@@ -5,7 +5,7 @@ import path from 'node:path';
 import test from 'ava';
 import { execa } from 'execa';
 import { configChecks } from '#runtime/agent/member-status.ts';
-import { readNodeConfig } from '#runtime/system/linux/node-config-file.ts';
+import { readNodeConfig } from '#runtime/system/linux/files/node-config-file.ts';
 
 const script = readFileSync(
   path.resolve(import.meta.dirname, '../../../rootfs/root/usr/lib/plumpos/boot/node-config.sh'),

@@ -1,6 +1,6 @@
 // Tests the job arrivals, idle tracking and pass criteria of `plumpos soak balance`.
 import test from 'ava';
-import type { JobView } from '#runtime/common/model/job.ts';
+import type { JobView } from '#runtime/common/model/job/job.ts';
 import { arrivals } from '../../soak/balance/arrivals.ts';
 import { type Busy, IdleWatch } from '../../soak/balance/idle-watch.ts';
 import { busyOn } from '../../soak/balance/mix.ts';

@@ -14,8 +14,8 @@ import {
   processFiles,
 } from './job-files.ts';
 import { nodeFiles } from './node-files.ts';
-import { NO_MASK } from '../../../common/model/job-mask.ts';
-import type { NodeView } from '../../../common/model/member.ts';
+import { NO_MASK } from '../../../common/model/job/job-mask.ts';
+import type { NodeView } from '../../../common/model/member/member.ts';
 
 /** A guest from another home. */
 export interface HpcGuest {

@@ -1,9 +1,9 @@
 // The files in /run/hpc/PID and /run/hpc/decay, which show and control the jobs and processes of this home.
 import { PlumpError } from '../../../common/base/errors.ts';
-import { findNode } from '../../../common/model/find-node.ts';
-import type { JobHint } from '../../../common/model/job.ts';
-import type { JobMask } from '../../../common/model/job-mask.ts';
-import type { NodeView } from '../../../common/model/member.ts';
+import { findNode } from '../../../common/model/member/find-node.ts';
+import type { JobHint } from '../../../common/model/job/job.ts';
+import type { JobMask } from '../../../common/model/job/job-mask.ts';
+import type { NodeView } from '../../../common/model/member/member.ts';
 import type { JobPolicyChange } from '../../../jobs/home/core/job-policy.ts';
 import { filesIn, type HpcFile, parseSwitch, parseWholeNumber } from './hpc-file.ts';
 

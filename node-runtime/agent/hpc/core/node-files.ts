@@ -1,6 +1,6 @@
 // The files in /run/hpc/nodes: the resources and the load of each member under their openMosix names.
-import { loadByYard } from '../../../common/model/load-figures.ts';
-import type { NodeView } from '../../../common/model/member.ts';
+import { loadByYard } from '../../../common/model/member/load-figures.ts';
+import type { NodeView } from '../../../common/model/member/member.ts';
 import { filesIn, type HpcFile } from './hpc-file.ts';
 import type { HpcSettings } from './admin-files.ts';
 

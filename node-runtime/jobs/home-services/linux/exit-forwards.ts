@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { type Clock, sleep } from '../../../common/base/clock.ts';
 import { PlumpError } from '../../../common/base/errors.ts';
-import type { PublishedPort } from '../../../common/model/guest-ops.ts';
+import type { PublishedPort } from '../../../common/model/job/guest-ops.ts';
 
 /** The address inside the namespace to which slirp4netns forwards connections. */
 const INNER_ADDRESS = '192.0.2.100';

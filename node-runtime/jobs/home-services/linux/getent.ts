@@ -1,7 +1,7 @@
 // Asks the system's name services for one user or group.
 import { bytesOf } from '../../../common/base/byte-text.ts';
 import { messageOf, PlumpError } from '../../../common/base/errors.ts';
-import { spawnChild } from '../../../system/linux/spawn.ts';
+import { spawnChild } from '../../../system/linux/process/spawn.ts';
 
 export type Database = 'passwd' | 'group';
 

@@ -2,10 +2,10 @@
 import { existsSync } from 'node:fs';
 import { textOf } from '../../../common/base/byte-text.ts';
 import { chooseMounts, isServed, mountOf, touchedMounts } from '../../job/core/home-mounts.ts';
-import { checkFileAccess, REAL_PATH } from '../../../system/linux/access-check.ts';
-import { type MountEntry, readMounts, withoutJobMounts } from '../../../system/linux/mount-table.ts';
-import type { ChosenMounts, MountFate } from '../../../common/model/guest-ops.ts';
-import type { HomeMount, JobUser } from '../../../common/model/job-spec.ts';
+import { checkFileAccess, REAL_PATH } from '../../../system/linux/files/access-check.ts';
+import { type MountEntry, readMounts, withoutJobMounts } from '../../../system/linux/files/mount-table.ts';
+import type { ChosenMounts, MountFate } from '../../../common/model/job/guest-ops.ts';
+import type { HomeMount, JobUser } from '../../../common/model/job/job-spec.ts';
 
 /** The checkpoints of earlier releases have this directory as a mount, even where home has none there. */
 const FORMER_MOUNT = '/usr';

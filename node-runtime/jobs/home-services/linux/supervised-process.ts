@@ -5,9 +5,9 @@ import type { Clock } from '../../../common/base/clock.ts';
 import { messageOf } from '../../../common/base/errors.ts';
 import type { Log } from '../../../common/base/log.ts';
 import { pollAfter } from '../../../common/base/paced-polls.ts';
-import { processState } from '../../../system/linux/process-state.ts';
-import { readText } from '../../../system/linux/read-text.ts';
-import { replaceFile } from '../../../system/linux/replace-file.ts';
+import { processState } from '../../../system/linux/process/process-state.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
+import { replaceFile } from '../../../system/linux/files/replace-file.ts';
 
 /** A helper process that outlives the agent. */
 export interface SupervisedProcessSpec {

@@ -17,7 +17,7 @@ import {
   setRoute,
   setRouteOnLink,
 } from '../../job/wire/rtnetlink.ts';
-import type { NetworkNamespace } from '../../../system/linux/netns.ts';
+import type { NetworkNamespace } from '../../../system/linux/net/netns.ts';
 import type { OverlayFirewall } from '../../../network/overlay/linux/overlay-firewall.ts';
 
 /** The source addresses of the users. The network is reserved for documentation (RFC 5737). */

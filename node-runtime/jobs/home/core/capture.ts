@@ -3,7 +3,7 @@
 import { messageOf, PlumpError } from '../../../common/base/errors.ts';
 import type { Job } from '../../job/core/job.ts';
 import { captureOf, endOf } from '../../job/core/job-state.ts';
-import type { Started } from '../../../common/model/guest.ts';
+import type { Started } from '../../../common/model/job/guest.ts';
 import type { CaptureOps } from './capture-ops.ts';
 import type { Uses } from './home-parts.ts';
 import type { JobHook } from './hooks.ts';

@@ -10,15 +10,15 @@ import {
   STOPPED_STATUS,
 } from '../../job/core/job.ts';
 import { endOf, hasEnded, type JobEnd } from '../../job/core/job-state.ts';
-import type { Access } from './access.ts';
+import type { Access } from './hosts/access.ts';
 import type { HomeDeps } from './home-deps.ts';
 import { firstAnswer, type JobHook } from './hooks.ts';
-import type { HostLiveness } from './host-liveness.ts';
+import type { HostLiveness } from './hosts/host-liveness.ts';
 import type { JobLife } from './job-life.ts';
 import type { JobTable } from './job-table.ts';
-import type { Lanes } from './lanes.ts';
+import type { Lanes } from './start/lanes.ts';
 import { type RetryDeps, retryForever, tryThenRetryInBackground } from './retry.ts';
-import type { StaleCopies } from './stale-copies.ts';
+import type { StaleCopies } from './hosts/stale-copies.ts';
 
 interface Deps extends RetryDeps, Pick<HomeDeps, 'kernel' | 'relay'> {
   readonly table: JobTable;

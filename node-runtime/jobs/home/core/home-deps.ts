@@ -1,17 +1,17 @@
 // What a home needs from the rest of the agent.
 import type { Clock } from '../../../common/base/clock.ts';
-import type { HomeKernel, HostOps } from '../../../common/model/guest-ops.ts';
+import type { HomeKernel, HostOps } from '../../../common/model/job/guest-ops.ts';
 import type { EndedJob } from '../../../common/model/history.ts';
-import type { Cores } from '../../../common/model/job-spec.ts';
-import type { NodeView } from '../../../common/model/member.ts';
-import type { Role } from '../../../common/model/roles.ts';
+import type { Cores } from '../../../common/model/job/job-spec.ts';
+import type { NodeView } from '../../../common/model/member/member.ts';
+import type { Role } from '../../../common/model/member/roles.ts';
 import type { CaptureOps } from './capture-ops.ts';
 import type { CheckpointStore } from './checkpoints/checkpoint-store.ts';
-import type { MemberMemory } from './host-liveness.ts';
+import type { MemberMemory } from './hosts/host-liveness.ts';
 import type { Journal } from './job-table.ts';
 import type { Job } from '../../job/core/job.ts';
-import type { PidSpace } from './pid-ranges.ts';
-import type { Candidate } from './placement.ts';
+import type { PidSpace } from './start/pid-ranges.ts';
+import type { Candidate } from './start/placement.ts';
 import type { UserFiles } from './user-files.ts';
 
 /** The table that tells home's relay where to find each job's shim. */

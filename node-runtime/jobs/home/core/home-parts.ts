@@ -1,19 +1,19 @@
 // Creates the services on which all features of a home build.
 import { messageOf } from '../../../common/base/errors.ts';
 import type { Job } from '../../job/core/job.ts';
-import { Access } from './access.ts';
+import { Access } from './hosts/access.ts';
 import { Ending } from './end.ts';
 import type { HomeDeps } from './home-deps.ts';
 import type { JobHook } from './hooks.ts';
-import { HostLiveness } from './host-liveness.ts';
-import type { HostReport } from './host-reports.ts';
+import { HostLiveness } from './hosts/host-liveness.ts';
+import type { HostReport } from './hosts/host-reports.ts';
 import { JobLife } from './job-life.ts';
 import { JobRecords } from './job-records.ts';
 import { JobTable } from './job-table.ts';
-import { Lanes } from './lanes.ts';
+import { Lanes } from './start/lanes.ts';
 import { LimitNotices } from './limit-notices.ts';
-import { withLivenessTracking } from './liveness-tracking.ts';
-import { StaleCopies } from './stale-copies.ts';
+import { withLivenessTracking } from './hosts/liveness-tracking.ts';
+import { StaleCopies } from './hosts/stale-copies.ts';
 
 export type HomeParts = ReturnType<typeof createHomeParts>;
 

@@ -11,11 +11,11 @@ import {
   SIGNALLED_STATUS,
 } from '../../job/core/job.ts';
 import { endOf, hasEnded, isSettled, isStarting } from '../../job/core/job-state.ts';
-import type { GuestRef } from '../../../common/model/guest.ts';
-import type { HomeOps } from '../../../common/model/guest-ops.ts';
-import type { JobView, MoveProgress, MoveReport, PlaceView, WhyView } from '../../../common/model/job.ts';
-import { BatchBars } from './batch-bars.ts';
-import { BatchEstimates } from './batch-estimates.ts';
+import type { GuestRef } from '../../../common/model/job/guest.ts';
+import type { HomeOps } from '../../../common/model/job/guest-ops.ts';
+import type { JobView, MoveProgress, MoveReport, PlaceView, WhyView } from '../../../common/model/job/job.ts';
+import { BatchBars } from './batch/batch-bars.ts';
+import { BatchEstimates } from './batch/batch-estimates.ts';
 import { captureHook } from './capture.ts';
 import { Checkpoints } from './checkpoints/checkpoints.ts';
 import type { HomeDeps } from './home-deps.ts';
@@ -23,20 +23,20 @@ import { createHomeParts, type HomeParts } from './home-parts.ts';
 import type { JobHook, StartAnswer } from './hooks.ts';
 import { sigillAdvice } from './job-cpu.ts';
 import { type JobPolicyChange, JobPolicyUpdater } from './job-policy.ts';
-import { JobQueue, type Queued } from './job-queue.ts';
-import { Launcher } from './launch.ts';
+import { JobQueue, type Queued } from './start/job-queue.ts';
+import { Launcher } from './start/launch.ts';
 import { type Destination, Mover } from './migration/mover.ts';
 import { offload } from './migration/offload.ts';
 import { unsuitedCpuExpiry } from './migration/move-need.ts';
 import { Outgrowth } from './migration/outgrowth.ts';
 import { Rescue } from './migration/rescue.ts';
 import { Starvation } from './migration/starvation.ts';
-import type { StartRequest } from './new-job.ts';
-import { NewJobs } from './new-jobs.ts';
+import type { StartRequest } from './start/new-job.ts';
+import { NewJobs } from './start/new-jobs.ts';
 import { recoverJob } from './recover.ts';
 import { Signals } from './signals.ts';
 import { viewOf } from './views.ts';
-import { HostWatch, POLL_INTERVAL_MS } from './watch.ts';
+import { HostWatch, POLL_INTERVAL_MS } from './hosts/watch.ts';
 
 /** How long to wait for a status that a deputy sent just before it exited. */
 const STATUS_GRACE_MS = 3000;

@@ -1,6 +1,6 @@
 // The points in a job's life at which a feature attaches. home.ts lists the hooks in the order of their calls.
 import type { Job, Losses } from '../../job/core/job.ts';
-import type { GuestView, Started } from '../../../common/model/guest.ts';
+import type { GuestView, Started } from '../../../common/model/job/guest.ts';
 
 /** The answer to a deputy: its job, or the error of the failed exec. */
 export type StartAnswer = { readonly job: Job } | { readonly exec: Started };

@@ -1,8 +1,8 @@
 // What a job needs of a CPU, given the hosts that it has run on, and the advice when it dies of SIGILL.
-import { cpuLevelOf, is32Bit } from '../../../common/model/architecture.ts';
+import { cpuLevelOf, is32Bit } from '../../../common/model/cpu/architecture.ts';
 import type { Job } from '../../job/core/job.ts';
-import { missingFeatures, UNKNOWN_LAYOUT } from '../../../common/model/cpu-compatibility.ts';
-import type { NodeView } from '../../../common/model/member.ts';
+import { missingFeatures, UNKNOWN_LAYOUT } from '../../../common/model/cpu/cpu-compatibility.ts';
+import type { NodeView } from '../../../common/model/member/member.ts';
 import {
   canAdapt,
   type Cpu,
@@ -10,8 +10,8 @@ import {
   forbiddenCode,
   type Guarding,
   guardingOn,
-} from '../../../common/model/cpu-rules.ts';
-import type { Adaptation } from '../../../common/model/guest.ts';
+} from '../../../common/model/cpu/cpu-rules.ts';
+import type { Adaptation } from '../../../common/model/job/guest.ts';
 
 /** The status that a shell reports for a program that SIGILL ended. */
 export const SIGILL_STATUS = 128 + 4;

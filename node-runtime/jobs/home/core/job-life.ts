@@ -13,7 +13,7 @@ import { PlumpError } from '../../../common/base/errors.ts';
 import type { HomeDeps } from './home-deps.ts';
 import type { Ended, JobHook, Recovery } from './hooks.ts';
 import type { JobTable } from './job-table.ts';
-import { takePidRange } from './pid-ranges.ts';
+import { takePidRange } from './start/pid-ranges.ts';
 
 interface Deps extends Pick<HomeDeps, 'self' | 'clock' | 'newToken' | 'pids' | 'members'> {
   readonly table: JobTable;

@@ -1,8 +1,8 @@
 // Builds, checks and prints a job's mask: the set of members that `--only` and `--not` allow.
 import { PlumpError } from '../../../common/base/errors.ts';
-import { type JobMask, NO_MASK } from '../../../common/model/job-mask.ts';
-import { type NodeView, isLiving } from '../../../common/model/member.ts';
-import { findNode, numberText } from '../../../common/model/find-node.ts';
+import { type JobMask, NO_MASK } from '../../../common/model/job/job-mask.ts';
+import { type NodeView, isLiving } from '../../../common/model/member/member.ts';
+import { findNode, numberText } from '../../../common/model/member/find-node.ts';
 
 type Numbered = Pick<NodeView, 'number' | 'name' | 'state'>;
 

@@ -3,7 +3,7 @@ import { FAILURE_STATUS, type Job, statusOf, STOPPED_STATUS } from '../../job/co
 import { endOf } from '../../job/core/job-state.ts';
 import { elapsedMsOf, NO_USAGE } from '../../job/core/job-usage.ts';
 import type { EndedJob } from '../../../common/model/history.ts';
-import type { EndCause, JobOutcome } from '../../../common/model/job.ts';
+import type { EndCause, JobOutcome } from '../../../common/model/job/job.ts';
 
 export function outcomeOf(job: Job): JobOutcome {
   const usage = job.usage ?? NO_USAGE;

@@ -1,14 +1,14 @@
 // Changes the lock, mask and balancer hints of a running job.
 import { sleep } from '../../../common/base/clock.ts';
 import { PlumpError } from '../../../common/base/errors.ts';
-import type { JobHint } from '../../../common/model/job.ts';
-import type { JobMask } from '../../../common/model/job-mask.ts';
-import type { NodeView } from '../../../common/model/member.ts';
+import type { JobHint } from '../../../common/model/job/job.ts';
+import type { JobMask } from '../../../common/model/job/job-mask.ts';
+import type { NodeView } from '../../../common/model/member/member.ts';
 import type { Uses } from './home-parts.ts';
 import { currentRef, type Job } from '../../job/core/job.ts';
 import { checkMask } from './job-mask.ts';
 import { traitsOf } from './job-traits.ts';
-import { LOCKED } from './placement.ts';
+import { LOCKED } from './start/placement.ts';
 import { hasEnded, isSettled } from '../../job/core/job-state.ts';
 
 type Deps = Uses<'self' | 'clock' | 'stop' | 'host' | 'members' | 'table'>;

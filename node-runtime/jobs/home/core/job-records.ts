@@ -3,14 +3,14 @@ import { messageOf, PlumpError } from '../../../common/base/errors.ts';
 import { FAILURE_STATUS, type Job } from '../../job/core/job.ts';
 import { captureOf, hasEnded } from '../../job/core/job-state.ts';
 import { elapsedMsOf, type JobUsage, memoryAfter, NO_USAGE } from '../../job/core/job-usage.ts';
-import type { GuestExit, GuestUsage, GuestView } from '../../../common/model/guest.ts';
-import type { JobTotals } from '../../../common/model/job.ts';
+import type { GuestExit, GuestUsage, GuestView } from '../../../common/model/job/guest.ts';
+import type { JobTotals } from '../../../common/model/job/job.ts';
 import type { HomeDeps } from './home-deps.ts';
 import type { Ended, JobHook } from './hooks.ts';
-import type { HostLiveness } from './host-liveness.ts';
+import type { HostLiveness } from './hosts/host-liveness.ts';
 import { outcomeOf, recordOf } from './job-outcome.ts';
 import type { JobTable } from './job-table.ts';
-import type { StartRequest } from './new-job.ts';
+import type { StartRequest } from './start/new-job.ts';
 
 interface Deps extends Pick<HomeDeps, 'clock' | 'recordEnd'> {
   readonly table: JobTable;

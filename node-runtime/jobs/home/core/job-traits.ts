@@ -1,5 +1,5 @@
 // Summarises a job for the balancer of its host.
-import type { JobTraits } from '../../../common/model/job-spec.ts';
+import type { JobTraits } from '../../../common/model/job/job-spec.ts';
 import type { Clock } from '../../../common/base/clock.ts';
 import type { Job } from '../../job/core/job.ts';
 

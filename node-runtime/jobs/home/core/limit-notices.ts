@@ -1,9 +1,9 @@
 // Tells a job's user about the hosts that could not enforce its `--mem` or `--cpu`.
 import type { Job } from '../../job/core/job.ts';
-import type { GuestView, LimitController } from '../../../common/model/guest.ts';
+import type { GuestView, LimitController } from '../../../common/model/job/guest.ts';
 import type { HomeDeps } from './home-deps.ts';
 import type { JobHook } from './hooks.ts';
-import type { HostLiveness } from './host-liveness.ts';
+import type { HostLiveness } from './hosts/host-liveness.ts';
 
 const OPTIONS: Readonly<Record<LimitController, string>> = { memory: '--mem', cpu: '--cpu' };
 

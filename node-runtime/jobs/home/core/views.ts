@@ -1,11 +1,11 @@
 // Converts jobs and queued requests to the form that the local API and `plumpos ps` show.
-import type { JobState, JobView } from '../../../common/model/job.ts';
-import { numberText } from '../../../common/model/find-node.ts';
-import type { HostLiveness } from './host-liveness.ts';
+import type { JobState, JobView } from '../../../common/model/job/job.ts';
+import { numberText } from '../../../common/model/member/find-node.ts';
+import type { HostLiveness } from './hosts/host-liveness.ts';
 import { type Job, statusOf } from '../../job/core/job.ts';
 import { outcomeOf } from './job-outcome.ts';
-import { LOCKED } from './placement.ts';
-import type { HostReports } from './host-reports.ts';
+import { LOCKED } from './start/placement.ts';
+import type { HostReports } from './hosts/host-reports.ts';
 import { endOf, hasEnded, isStarting } from '../../job/core/job-state.ts';
 
 /** A job is shown as `lost` when its host has been silent for this long. */

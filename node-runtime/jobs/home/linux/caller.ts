@@ -3,9 +3,9 @@ import { dlopen } from 'node:ffi';
 import { readlinkSync, statSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { PlumpError } from '../../../common/base/errors.ts';
-import type { JobUser } from '../../../common/model/job-spec.ts';
-import { peerCredentials } from '../../../system/linux/peer-credentials.ts';
-import { processState } from '../../../system/linux/process-state.ts';
+import type { JobUser } from '../../../common/model/job/job-spec.ts';
+import { peerCredentials } from '../../../system/linux/net/peer-credentials.ts';
+import { processState } from '../../../system/linux/process/process-state.ts';
 
 const SOL_SOCKET = 1;
 const SO_PEERGROUPS = 59;

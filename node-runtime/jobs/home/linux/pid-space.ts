@@ -4,11 +4,11 @@ import type { Clock } from '../../../common/base/clock.ts';
 import { integer } from '../../../common/base/decoder.ts';
 import { messageOf } from '../../../common/base/errors.ts';
 import type { Log } from '../../../common/base/log.ts';
-import { readPidMax } from '../../../system/linux/pid-max.ts';
-import { readText } from '../../../system/linux/read-text.ts';
-import { loadState, saveState } from '../../../system/linux/state-file.ts';
-import { MAX_PID } from '../../../common/model/job-spec.ts';
-import type { OwnPids, PidSpace } from '../core/pid-ranges.ts';
+import { readPidMax } from '../../../system/linux/process/pid-max.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
+import { loadState, saveState } from '../../../system/linux/files/state-file.ts';
+import { MAX_PID } from '../../../common/model/job/job-spec.ts';
+import type { OwnPids, PidSpace } from '../core/start/pid-ranges.ts';
 
 /** Processes that are newer than the list are close to the kernel's counter, which ranges avoid anyway. */
 const MAX_LIST_AGE_MS = 1000;

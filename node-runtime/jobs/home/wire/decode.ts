@@ -1,9 +1,9 @@
 // Decodes the requests that deputies send over run.sock.
-import { type Abi, CPU_LEVELS, type CpuLevel } from '../../../common/model/architecture.ts';
+import { type Abi, CPU_LEVELS, type CpuLevel } from '../../../common/model/cpu/architecture.ts';
 import { PlumpError } from '../../../common/base/errors.ts';
 import { requestKeyOf, RUN_OPTIONS } from '../../../common/cli/run-options.ts';
-import type { PublishedPort } from '../../../common/model/guest-ops.ts';
-import type { JobHint } from '../../../common/model/job.ts';
+import type { PublishedPort } from '../../../common/model/job/guest-ops.ts';
+import type { JobHint } from '../../../common/model/job/job.ts';
 import {
   type Cores,
   type Extra,
@@ -13,7 +13,7 @@ import {
   MAX_FORWARDED_PORTS,
   type Stdio,
   SOCKET_ADDRESSES,
-} from '../../../common/model/job-spec.ts';
+} from '../../../common/model/job/job-spec.ts';
 
 /** A request to run a program. It does not contain the caller's identity, which comes from the kernel. */
 export interface RunRequest {

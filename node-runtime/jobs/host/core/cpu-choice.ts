@@ -1,5 +1,5 @@
 // Chooses the CPUs of a job with `--cores` on its host.
-import type { LogicalCpu } from '../../../common/model/speed.ts';
+import type { LogicalCpu } from '../../../common/model/cpu/speed.ts';
 
 /**
  * Returns `count` CPUs in ascending order, or all if there are fewer. It prefers a CPU that no job holds, then one whose

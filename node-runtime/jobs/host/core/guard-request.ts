@@ -1,8 +1,8 @@
 // Describes this host and the target of a migration to `guard` (native/guard/request.h).
-import { CPU_FEATURES } from '../../../common/model/cpu-flags.ts';
-import { CODE_TRAITS, flagOfGlibcFeature, GLIBC_FEATURES, MATH_FEATURES } from '../../../common/model/cpu-rules.ts';
-import type { Adaptation } from '../../../common/model/guest.ts';
-import type { JobSpec } from '../../../common/model/job-spec.ts';
+import { CPU_FEATURES } from '../../../common/model/cpu/cpu-flags.ts';
+import { CODE_TRAITS, flagOfGlibcFeature, GLIBC_FEATURES, MATH_FEATURES } from '../../../common/model/cpu/cpu-rules.ts';
+import type { Adaptation } from '../../../common/model/job/guest.ts';
+import type { JobSpec } from '../../../common/model/job/job-spec.ts';
 
 type GuardRecord = readonly [key: string, value: string];
 

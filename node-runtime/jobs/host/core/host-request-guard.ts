@@ -1,7 +1,7 @@
 // Authorises the requests that homes send to a host, and rejects those that arrive too late.
 import { PlumpError } from '../../../common/base/errors.ts';
-import { type GuestExit, type GuestRef, type LaneOffer, laneRef } from '../../../common/model/guest.ts';
-import type { HostOps } from '../../../common/model/guest-ops.ts';
+import { type GuestExit, type GuestRef, type LaneOffer, laneRef } from '../../../common/model/job/guest.ts';
+import type { HostOps } from '../../../common/model/job/guest-ops.ts';
 
 /** Size of each history. Older entries can be dropped because no request is delayed that long. */
 const MAX_HISTORY = 20_000;

@@ -1,8 +1,8 @@
 // A host's admission rules: memory, CPU features, and which jobs may run away from their home at all.
-import { hostReserveMB } from '../../../common/model/memory-reserve.ts';
-import { missingFeatures } from '../../../common/model/cpu-compatibility.ts';
-import type { Reservation } from '../../../common/model/guest.ts';
-import type { JobSpec } from '../../../common/model/job-spec.ts';
+import { hostReserveMB } from '../../../common/model/member/memory-reserve.ts';
+import { missingFeatures } from '../../../common/model/cpu/cpu-compatibility.ts';
+import type { Reservation } from '../../../common/model/job/guest.ts';
+import type { JobSpec } from '../../../common/model/job/job-spec.ts';
 import { mayBeRealTime } from '../../job/core/job-limits.ts';
 
 /** The facts about the host that decide a reservation. */

@@ -1,5 +1,5 @@
 // Checks the decoded contents of untrusted checkpoint images before CRIU reads them as root.
-import type { JobUser } from '../../../common/model/job-spec.ts';
+import type { JobUser } from '../../../common/model/job/job-spec.ts';
 
 /** The credentials that an image would give a thread. */
 interface Credentials {

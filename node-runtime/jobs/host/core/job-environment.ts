@@ -1,5 +1,5 @@
 // The parts of a job's environment that stand in for things of its home: directories, services and descriptors.
-import type { Extra, JobSpec } from '../../../common/model/job-spec.ts';
+import type { Extra, JobSpec } from '../../../common/model/job/job-spec.ts';
 import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 
 /** The mount point of `run --scratch`. */

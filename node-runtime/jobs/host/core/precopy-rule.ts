@@ -1,5 +1,5 @@
 // Decides whether another round of pre-copy would shorten the pause of a migration.
-import { MAX_ROUNDS } from '../../../common/model/guest.ts';
+import { MAX_ROUNDS } from '../../../common/model/job/guest.ts';
 
 /** A finished round. */
 export interface Round {

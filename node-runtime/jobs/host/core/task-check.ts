@@ -1,8 +1,8 @@
 // Compares the restored tasks and mounts of a job, as the kernel reports them, with what the job is allowed to have.
 import { textOf } from '../../../common/base/byte-text.ts';
-import type { DumpRecord, HeldFile } from '../../../common/model/guest.ts';
-import { isSameInode, type JobSpec } from '../../../common/model/job-spec.ts';
-import type { TaskStatus } from '../../../common/model/task.ts';
+import type { DumpRecord, HeldFile } from '../../../common/model/job/guest.ts';
+import { isSameInode, type JobSpec } from '../../../common/model/job/job-spec.ts';
+import type { TaskStatus } from '../../../common/model/job/task.ts';
 
 /** A restored task, as the kernel shows it. */
 export interface RestoredTask extends Omit<TaskStatus, 'hostPid' | 'tracer'> {

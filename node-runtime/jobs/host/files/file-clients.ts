@@ -12,14 +12,14 @@ import {
   type HomefsProcess,
   isRunning,
   startHomefs,
-} from '../../../system/linux/homefs-process.ts';
-import { unmount } from '../../../system/linux/mounts.ts';
-import { HOMEFS_PROGRAM } from '../../../system/linux/native-program.ts';
-import type { NetworkNamespace } from '../../../system/linux/netns.ts';
-import { runCommand } from '../../../system/linux/run-command.ts';
-import { readState, saveState } from '../../../system/linux/state-file.ts';
-import { CLIENTS_FOLDER } from '../../../common/model/guest-paths.ts';
-import { type JobSpec, type FileAccess, overlayAddressText } from '../../../common/model/job-spec.ts';
+} from '../../../system/linux/process/homefs-process.ts';
+import { unmount } from '../../../system/linux/files/mounts.ts';
+import { HOMEFS_PROGRAM } from '../../../system/linux/process/native-program.ts';
+import type { NetworkNamespace } from '../../../system/linux/net/netns.ts';
+import { runCommand } from '../../../system/linux/process/run-command.ts';
+import { readState, saveState } from '../../../system/linux/files/state-file.ts';
+import { CLIENTS_FOLDER } from '../../../common/model/job/guest-paths.ts';
+import { type JobSpec, type FileAccess, overlayAddressText } from '../../../common/model/job/job-spec.ts';
 import { clientDirectory } from '../core/job-mounts.ts';
 
 export interface FileClientsDeps {

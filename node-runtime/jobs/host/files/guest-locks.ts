@@ -1,9 +1,9 @@
 // Lists, releases and retakes the file locks of a stopped guest, so that they can pass from the source to the target.
 import { readFileSync } from 'node:fs';
 import { PlumpError } from '../../../common/base/errors.ts';
-import { decodeQuiesceRecord, type QuiesceRecord } from '../../../common/model/guest.ts';
-import { runShim } from '../../../system/linux/shim.ts';
-import { mayHoldLocks } from '../../../system/linux/task-facts.ts';
+import { decodeQuiesceRecord, type QuiesceRecord } from '../../../common/model/job/guest.ts';
+import { runShim } from '../../../system/linux/process/shim.ts';
+import { mayHoldLocks } from '../../../system/linux/process/task-facts.ts';
 import type { Guest } from '../guest.ts';
 
 type Locks = QuiesceRecord['locks'];

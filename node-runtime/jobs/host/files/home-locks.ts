@@ -2,8 +2,8 @@
 // docs/internals/files.md.
 import { PlumpError } from '../../../common/base/errors.ts';
 import { pollUntil } from '../../../common/base/poll-until.ts';
-import { runShim } from '../../../system/linux/shim.ts';
-import type { DumpRecord } from '../../../common/model/guest.ts';
+import { runShim } from '../../../system/linux/process/shim.ts';
+import type { DumpRecord } from '../../../common/model/job/guest.ts';
 import { clientDirectory } from '../core/job-mounts.ts';
 import type { Guest } from '../guest.ts';
 import { CHANGE_TIMEOUT_MS, lockLines } from './guest-locks.ts';

@@ -1,8 +1,8 @@
 // Carries the member on which each process made its last exec through migrations, for /mfs/lastexec.
 import { writeFileSync } from 'node:fs';
-import { readText } from '../../../system/linux/read-text.ts';
-import type { DumpRecord } from '../../../common/model/guest.ts';
-import type { TaskStatus } from '../../../common/model/task.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
+import type { DumpRecord } from '../../../common/model/job/guest.ts';
+import type { TaskStatus } from '../../../common/model/job/task.ts';
 import type { Guest } from '../guest.ts';
 import { parseProcessStat } from '../../../common/base/process-stat.ts';
 

@@ -1,11 +1,11 @@
 // Finds the uses of /mfs with which a job cannot migrate. Open files, mappings and directories there can.
 import { existsSync } from 'node:fs';
-import { mountsAtMfs } from '../../../system/linux/mfs-mount.ts';
-import { readMounts } from '../../../system/linux/mount-table.ts';
-import { readText } from '../../../system/linux/read-text.ts';
-import { readDescriptors, readHeldPaths } from '../../../system/linux/task-facts.ts';
-import type { Reservation } from '../../../common/model/guest.ts';
-import type { GuestPaths } from '../../../common/model/guest-paths.ts';
+import { mountsAtMfs } from '../../../system/linux/files/mfs-mount.ts';
+import { readMounts } from '../../../system/linux/files/mount-table.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
+import { readDescriptors, readHeldPaths } from '../../../system/linux/process/task-facts.ts';
+import type { Reservation } from '../../../common/model/job/guest.ts';
+import type { GuestPaths } from '../../../common/model/job/guest-paths.ts';
 import { isInMfs, MFS } from '../../../common/model/mfs.ts';
 import type { Holder } from '../source/refused-files.ts';
 

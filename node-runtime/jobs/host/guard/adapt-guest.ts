@@ -1,10 +1,10 @@
 // Adapts a guest to an unlike CPU: the source scans and patches it, and the target writes its vector registers.
 import { readdirSync, readFileSync } from 'node:fs';
 import { type ThreadState, threadStateIn } from '../../../system/criu/wire/thread-state.ts';
-import type { ShimRecord } from '../../../system/linux/shim.ts';
-import { readTask } from '../../../system/linux/task-facts.ts';
-import { CODE_TRAITS, type Finding, findingText } from '../../../common/model/cpu-rules.ts';
-import type { Adaptation } from '../../../common/model/guest.ts';
+import type { ShimRecord } from '../../../system/linux/process/shim.ts';
+import { readTask } from '../../../system/linux/process/task-facts.ts';
+import { CODE_TRAITS, type Finding, findingText } from '../../../common/model/cpu/cpu-rules.ts';
+import type { Adaptation } from '../../../common/model/job/guest.ts';
 import { adaptRecords } from '../core/guard-request.ts';
 import { displayable } from '../tasks/displayable.ts';
 import { runGuard } from './guard.ts';

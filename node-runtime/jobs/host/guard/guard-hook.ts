@@ -1,7 +1,7 @@
 // Starts and ends a guest's guard around its launch, dump and restore, and adapts the guest to the target's CPU.
 import { PlumpError } from '../../../common/base/errors.ts';
-import type { ImageTarget } from '../../../common/model/guest.ts';
-import type { TaskStatus } from '../../../common/model/task.ts';
+import type { ImageTarget } from '../../../common/model/job/guest.ts';
+import type { TaskStatus } from '../../../common/model/job/task.ts';
 import type { Guest } from '../guest.ts';
 import type { CompleteDump, GuestHook } from '../guest-hook.ts';
 import { tasksOf, untilStopped } from '../tasks/guest-tasks.ts';

@@ -1,9 +1,9 @@
 // Reads the state of a guest's guard, and sends it the agent's requests (native/guard/state.h and watch.h).
-import { processState } from '../../../system/linux/process-state.ts';
-import { readText } from '../../../system/linux/read-text.ts';
-import { CODE_TRAITS } from '../../../common/model/cpu-rules.ts';
-import type { GuestPaths } from '../../../common/model/guest-paths.ts';
-import type { Hold } from '../../../common/model/guest.ts';
+import { processState } from '../../../system/linux/process/process-state.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
+import { CODE_TRAITS } from '../../../common/model/cpu/cpu-rules.ts';
+import type { GuestPaths } from '../../../common/model/job/guest-paths.ts';
+import type { Hold } from '../../../common/model/job/guest.ts';
 import { displayable } from '../tasks/displayable.ts';
 
 interface Guarded {

@@ -2,9 +2,9 @@
 import { mkdirSync } from 'node:fs';
 import { PlumpError } from '../../../common/base/errors.ts';
 import { pollUntil } from '../../../common/base/poll-until.ts';
-import { GUARD } from '../../../system/linux/native-program.ts';
-import { runShim, type ShimRecord } from '../../../system/linux/shim.ts';
-import { SCANS_FOLDER } from '../../../common/model/guest-paths.ts';
+import { GUARD } from '../../../system/linux/process/native-program.ts';
+import { runShim, type ShimRecord } from '../../../system/linux/process/shim.ts';
+import { SCANS_FOLDER } from '../../../common/model/job/guest-paths.ts';
 import { guardingIn, guardRecords } from '../core/guard-request.ts';
 import { displayable } from '../tasks/displayable.ts';
 import { guardOf, killGuard, signalGuard } from './guard-state.ts';

@@ -1,6 +1,6 @@
 // The agent's side of `shim runner`, which creates a sandbox for each job of a lane. See native/shim/runner.h.
-import { recordsText, type ShimRecord, startShim } from '../../../system/linux/shim.ts';
-import type { Child } from '../../../system/linux/spawn.ts';
+import { recordsText, type ShimRecord, startShim } from '../../../system/linux/process/shim.ts';
+import type { Child } from '../../../system/linux/process/spawn.ts';
 
 const LAUNCH_TIMEOUT_MS = 60_000;
 /** A job that runs for longer does not keep a runner, because a new one costs little in comparison. */

@@ -2,7 +2,7 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { settleBoth } from '../../../common/base/settle-both.ts';
 import { routeConnections } from '../../job/linux/connection-routes.ts';
-import { type MountEntry, mountsAtLastChange, withoutJobMounts } from '../../../system/linux/mount-table.ts';
+import { type MountEntry, mountsAtLastChange, withoutJobMounts } from '../../../system/linux/files/mount-table.ts';
 import { borrowsDescriptors } from '../core/host-rules.ts';
 import type { Guest } from '../guest.ts';
 import { makeGuestDev, removeMounts } from '../linux/guest-dev.ts';

@@ -5,10 +5,10 @@ import path from 'node:path';
 import type { Clock } from '../../../common/base/clock.ts';
 import { PlumpError } from '../../../common/base/errors.ts';
 import { ownMemory } from './cgroup-memory.ts';
-import { FREEZE } from '../../../system/linux/native-program.ts';
-import { readStat } from '../../../system/linux/process-state.ts';
-import { readText } from '../../../system/linux/read-text.ts';
-import { LIMIT_CONTROLLERS, type LimitController } from '../../../common/model/guest.ts';
+import { FREEZE } from '../../../system/linux/process/native-program.ts';
+import { readStat } from '../../../system/linux/process/process-state.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
+import { LIMIT_CONTROLLERS, type LimitController } from '../../../common/model/job/guest.ts';
 import { pollUntil } from '../../../common/base/poll-until.ts';
 
 const FREEZE_TIMEOUT_MS = 1000;

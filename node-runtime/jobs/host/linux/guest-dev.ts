@@ -2,7 +2,7 @@
 import { mkdirSync, statfsSync, symlinkSync } from 'node:fs';
 import { dlopen } from 'node:ffi';
 import { PlumpError } from '../../../common/base/errors.ts';
-import { mount, MOUNT, unmount } from '../../../system/linux/mounts.ts';
+import { mount, MOUNT, unmount } from '../../../system/linux/files/mounts.ts';
 
 const { functions: libc } = dlopen(null, {
   mknod: { arguments: ['string', 'u32', 'u64'], return: 'i32' },

@@ -1,6 +1,6 @@
 // Measures a guest for the record of its job.
-import { readText } from '../../../system/linux/read-text.ts';
-import type { GuestUsage } from '../../../common/model/guest.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
+import type { GuestUsage } from '../../../common/model/job/guest.ts';
 import type { GuestCgroup } from './guest-cgroup.ts';
 import { anonymousBytes } from './image-bytes.ts';
 

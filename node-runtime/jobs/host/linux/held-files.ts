@@ -2,13 +2,13 @@
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { isHomeFile } from '../../job/core/home-mounts.ts';
-import { parseMappings } from '../../../system/linux/mappings.ts';
-import { readBytes, readText } from '../../../system/linux/read-text.ts';
-import { readDescriptors, readHeldPaths } from '../../../system/linux/task-facts.ts';
-import type { HeldFile } from '../../../common/model/guest.ts';
-import type { JobSpec } from '../../../common/model/job-spec.ts';
-import { inodeOf, isSharedWritable, linkOf } from '../../../common/model/mapping.ts';
-import type { TaskStatus } from '../../../common/model/task.ts';
+import { parseMappings } from '../../../system/linux/process/mappings.ts';
+import { readBytes, readText } from '../../../system/linux/files/read-text.ts';
+import { readDescriptors, readHeldPaths } from '../../../system/linux/process/task-facts.ts';
+import type { HeldFile } from '../../../common/model/job/guest.ts';
+import type { JobSpec } from '../../../common/model/job/job-spec.ts';
+import { inodeOf, isSharedWritable, linkOf } from '../../../common/model/job/mapping.ts';
+import type { TaskStatus } from '../../../common/model/job/task.ts';
 
 type Task = Pick<TaskStatus, 'hostPid' | 'name'>;
 type Spec = Pick<JobSpec, 'mounts' | 'files'>;

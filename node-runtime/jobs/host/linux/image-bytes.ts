@@ -1,5 +1,5 @@
 // Estimates the size of a job's memory images before the dump.
-import { readText } from '../../../system/linux/read-text.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
 
 /** The lines of /proc/PID/status that count memory which no file backs. */
 const ANONYMOUS_MEMORY = /^(?:RssAnon|RssShmem|VmSwap):\s+(\d+) kB$/gm;

@@ -3,10 +3,10 @@ import { statfsSync } from 'node:fs';
 import { readFile, stat, statfs } from 'node:fs/promises';
 import { dlopen } from 'node:ffi';
 import { setTimeout as wait } from 'node:timers/promises';
-import { parseMappings } from '../../../system/linux/mappings.ts';
-import { readText } from '../../../system/linux/read-text.ts';
-import { readDescriptor, readDescriptors, readOwnPaths } from '../../../system/linux/task-facts.ts';
-import { isSharedWritable } from '../../../common/model/mapping.ts';
+import { parseMappings } from '../../../system/linux/process/mappings.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
+import { readDescriptor, readDescriptors, readOwnPaths } from '../../../system/linux/process/task-facts.ts';
+import { isSharedWritable } from '../../../common/model/job/mapping.ts';
 
 /** A resource that a task has open or mapped. */
 export interface OpenResource {

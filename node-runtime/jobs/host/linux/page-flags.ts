@@ -1,7 +1,7 @@
 // Reads the state of a task's pages from /proc/PID/pagemap (Documentation/admin-guide/mm/pagemap.rst in Linux).
 import { closeSync, openSync, readSync } from 'node:fs';
 import { append, PAGE_BYTES, type PageRange, type PageRanges, sizeOf } from '../../../system/criu/wire/page-ranges.ts';
-import { readText } from '../../../system/linux/read-text.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
 
 const ENTRY_BYTES = 8;
 /** Bits of the upper half of an entry. */

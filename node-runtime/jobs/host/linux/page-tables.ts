@@ -1,6 +1,6 @@
 // Detects memory that mremap(2) has moved as whole page tables, which sets no dirty bit (move_normal_pmd in Linux).
 import { closeSync, openSync, readSync } from 'node:fs';
-import { readText } from '../../../system/linux/read-text.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
 
 /** One page table maps 2 MB with 512 entries, each of which has two words in /proc/PID/pagemap. */
 const TABLE = { mappedBytes: 2 * 2 ** 20, words: 1024, bytes: 4096 } as const;

@@ -1,6 +1,6 @@
 // Holds on to a file that a running task has open, so that it cannot be confused with the next one of the same name.
 import { closeSync, openSync } from 'node:fs';
-import { readDescriptor, readFileLinks } from '../../../system/linux/task-facts.ts';
+import { readDescriptor, readFileLinks } from '../../../system/linux/process/task-facts.ts';
 import { O_PATH, type OpenResource } from './open-resources.ts';
 
 export interface PinnedFile extends Disposable {

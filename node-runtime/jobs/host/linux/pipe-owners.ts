@@ -1,7 +1,7 @@
 // CRIU creates a job's pipes as root, and the job could then not open /dev/stdout or /dev/fd/N.
 import { chownSync, closeSync, openSync, readlinkSync } from 'node:fs';
-import { readDescriptors } from '../../../system/linux/task-facts.ts';
-import type { JobUser } from '../../../common/model/job-spec.ts';
+import { readDescriptors } from '../../../system/linux/process/task-facts.ts';
+import type { JobUser } from '../../../common/model/job/job-spec.ts';
 
 const O_PATH = 0o1000_0000;
 const isPipe = (target: string): boolean => target.startsWith('pipe:[');

@@ -1,8 +1,8 @@
 // Makes the unlinked files in a job's /dev/shm, such as named semaphores, reachable for CRIU.
 import { dlopen } from 'node:ffi';
-import { readMappings } from '../../../system/linux/mappings.ts';
-import { readDescriptors } from '../../../system/linux/task-facts.ts';
-import { linkOf } from '../../../common/model/mapping.ts';
+import { readMappings } from '../../../system/linux/process/mappings.ts';
+import { readDescriptors } from '../../../system/linux/process/task-facts.ts';
+import { linkOf } from '../../../common/model/job/mapping.ts';
 
 const { functions: libc } = dlopen(null, {
   linkat: { arguments: ['i32', 'string', 'i32', 'string', 'i32'], return: 'i32' },

@@ -1,9 +1,9 @@
 // Finds work of a task that a migration would cut off without an error, so that the migration waits for its end.
 import { readFile, stat } from 'node:fs/promises';
 import { CLOSING_WALKERS, closingWalkReason, walkReason } from '../../job/core/directory-walk.ts';
-import { readBlockedCalls } from '../../../system/linux/blocked-calls.ts';
-import { readText } from '../../../system/linux/read-text.ts';
-import { readDescriptors } from '../../../system/linux/task-facts.ts';
+import { readBlockedCalls } from '../../../system/linux/process/blocked-calls.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
+import { readDescriptors } from '../../../system/linux/process/task-facts.ts';
 
 const [RECVMMSG, SENDMMSG] = [299, 307];
 const MSG_WAITFORONE = 0x10000n;

@@ -1,6 +1,6 @@
 // Finds the unix sockets of a job that are connected to a process outside it.
-import { openNamespace } from '../../../system/linux/netns.ts';
-import { runCommand } from '../../../system/linux/run-command.ts';
+import { openNamespace } from '../../../system/linux/net/netns.ts';
+import { runCommand } from '../../../system/linux/process/run-command.ts';
 
 /** A unix socket as `ss` lists it. */
 export interface UnixSocket {

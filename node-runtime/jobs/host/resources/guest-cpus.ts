@@ -3,7 +3,7 @@
 import { closeSync, constants, fchmodSync, ftruncateSync, openSync, writeSync } from 'node:fs';
 import { messageOf } from '../../../common/base/errors.ts';
 import { readCpus } from '../../../system/linux/cpu-topology.ts';
-import type { JobSpec } from '../../../common/model/job-spec.ts';
+import type { JobSpec } from '../../../common/model/job/job-spec.ts';
 import { chooseCpus } from '../core/cpu-choice.ts';
 import { CPU_LIST } from '../core/job-mounts.ts';
 import type { Guest } from '../guest.ts';

@@ -1,5 +1,5 @@
 // Builds the host's part of the report of a guest's exit.
-import type { GuestExit } from '../../../common/model/guest.ts';
+import type { GuestExit } from '../../../common/model/job/guest.ts';
 import type { Guest } from '../guest.ts';
 import { guestUsage } from '../linux/guest-usage.ts';
 

@@ -1,5 +1,5 @@
 // Caches the resource usage of sleeping guests. A host can have thousands, and each measurement reads several files.
-import { isTaskActive } from '../../../system/linux/process-state.ts';
+import { isTaskActive } from '../../../system/linux/process/process-state.ts';
 import type { GuestCgroup } from '../linux/guest-cgroup.ts';
 
 /** A task that wakes up but gets no CPU time shows after this long, and so does memory that was swapped out. */

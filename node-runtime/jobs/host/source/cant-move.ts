@@ -1,9 +1,14 @@
 // Inspects the running tasks of a guest for resources that CRIU cannot dump or restore (`plumpos cantmove`).
 import { type ResourceTraits, reasonsToStay, type TaskTraits } from '../core/eligibility.ts';
-import type { JobUser } from '../../../common/model/job-spec.ts';
+import type { JobUser } from '../../../common/model/job/job-spec.ts';
 import { type OpenResource, readOpenResources } from '../linux/open-resources.ts';
-import { readDescriptors, readNamespaces, readTask, readWorkingDirectory } from '../../../system/linux/task-facts.ts';
-import type { TaskStatus } from '../../../common/model/task.ts';
+import {
+  readDescriptors,
+  readNamespaces,
+  readTask,
+  readWorkingDirectory,
+} from '../../../system/linux/process/task-facts.ts';
+import type { TaskStatus } from '../../../common/model/job/task.ts';
 import { outsidePeers } from '../linux/unix-peers.ts';
 import { findBatchCalls, findWalks } from '../linux/unfinished-work.ts';
 import type { Guest } from '../guest.ts';

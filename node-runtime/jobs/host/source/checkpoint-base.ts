@@ -1,7 +1,7 @@
 // Lets a guest's next checkpoint send only the memory that was written since its last one.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import type { PrecopyChain } from '../../../system/criu/wire/precopy-chain.ts';
-import type { GuestPaths } from '../../../common/model/guest-paths.ts';
+import type { GuestPaths } from '../../../common/model/job/guest-paths.ts';
 
 /**
  * The state after an incremental dump, which has reset the dirty bits. Every later run of CRIU resets them again, so

@@ -3,8 +3,8 @@ import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import { PlumpError } from '../../../common/base/errors.ts';
 import { settleBoth } from '../../../common/base/settle-both.ts';
-import type { DumpRecord, ImageTarget } from '../../../common/model/guest.ts';
-import type { SendImages } from '../../../common/model/guest-ops.ts';
+import type { DumpRecord, ImageTarget } from '../../../common/model/job/guest.ts';
+import type { SendImages } from '../../../common/model/job/guest-ops.ts';
 import { encodeFiles, type StreamedFile } from '../../../system/criu/wire/image-stream.ts';
 import { RESET_ENTRY } from '../../../system/criu/wire/memory-copy.ts';
 import { WHOLE_IMAGES } from '../../../system/criu/wire/page-server.ts';
@@ -30,7 +30,7 @@ import { withMovedPages } from './precopy-layout.ts';
 import { relocateGhosts } from './relocate-ghosts.ts';
 import { insideStopped, isStopped, tasksOf, untilStopped } from '../tasks/guest-tasks.ts';
 import { pollUntil } from '../../../common/base/poll-until.ts';
-import type { TaskStatus } from '../../../common/model/task.ts';
+import type { TaskStatus } from '../../../common/model/job/task.ts';
 
 /** Space for copies of deleted open files and CRIU's metadata, on top of the guest's memory, which bounds the rest. */
 const EXTRA_IMAGE_BYTES = 256 * 2 ** 20;

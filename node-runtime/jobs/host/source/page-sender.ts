@@ -2,7 +2,7 @@
 import { PlumpError } from '../../../common/base/errors.ts';
 import type { StreamedFile } from '../../../system/criu/wire/image-stream.ts';
 import { pageImages, type PageLayout } from '../../../system/criu/wire/page-server.ts';
-import type { BulkSocket } from '../../../system/linux/bulk-socket.ts';
+import type { BulkSocket } from '../../../system/linux/net/bulk-socket.ts';
 
 /** Where the memory of one dump goes. */
 export interface PageDestination {

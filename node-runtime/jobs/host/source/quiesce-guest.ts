@@ -1,11 +1,11 @@
 // The source's `quiet` step: cuts a guest off from its deputy and from the network.
 import { connect } from 'node:net';
 import { constants } from 'node:os';
-import type { QuiesceRecord } from '../../../common/model/guest.ts';
+import type { QuiesceRecord } from '../../../common/model/job/guest.ts';
 import { PlumpError } from '../../../common/base/errors.ts';
 import { encodeJobFrame } from '../../job/wire/frame.ts';
 import { relayClose } from '../../job/linux/relay-control.ts';
-import { sendSignal } from '../../../system/linux/send-signal.ts';
+import { sendSignal } from '../../../system/linux/process/send-signal.ts';
 import type { Guest } from '../guest.ts';
 import { insideStopped, isStopped, tasksOf, untilStopped } from '../tasks/guest-tasks.ts';
 import { GUEST_HOOKS } from '../hooks.ts';

@@ -1,12 +1,12 @@
 // Checks, with the rights of the job's user, that the files which a job holds can be opened again.
-import { GHOST_LIMIT_MB, type JobUser } from '../../../common/model/job-spec.ts';
+import { GHOST_LIMIT_MB, type JobUser } from '../../../common/model/job/job-spec.ts';
 import {
   type AccessContext,
   checkFileAccess,
   type FileAnswer,
   SIZE,
   type WantedFile,
-} from '../../../system/linux/access-check.ts';
+} from '../../../system/linux/files/access-check.ts';
 import { type OpenResource, readOpenResources } from '../linux/open-resources.ts';
 import { pinFile } from '../linux/pinned-file.ts';
 import { mapTasks } from '../tasks/map-tasks.ts';

@@ -1,6 +1,6 @@
 // Keeps a job where it is while one of its connections has been reset and it has not noticed yet.
 import { dlopen } from 'node:ffi';
-import { withDuplicate } from '../../../system/linux/borrowed-descriptors.ts';
+import { withDuplicate } from '../../../system/linux/process/borrowed-descriptors.ts';
 import {
   AF_UNIX,
   SO,
@@ -8,8 +8,8 @@ import {
   SOCK_STREAM,
   socketOption,
   SOL_SOCKET,
-} from '../../../system/linux/socket-option.ts';
-import { readDescriptors, readTask } from '../../../system/linux/task-facts.ts';
+} from '../../../system/linux/net/socket-option.ts';
+import { readDescriptors, readTask } from '../../../system/linux/process/task-facts.ts';
 import type { GuestHook } from '../guest-hook.ts';
 import type { Guest } from '../guest.ts';
 

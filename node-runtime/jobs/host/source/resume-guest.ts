@@ -2,10 +2,10 @@
 import { killStrayCriu } from '../../../system/criu/stray-criu.ts';
 import { removeMounts } from '../linux/guest-dev.ts';
 import { redirectNameLookups } from '../../job/linux/job-names.ts';
-import { runShim } from '../../../system/linux/shim.ts';
-import { nftProgram } from '../../../system/linux/nft.ts';
-import { openNamespace } from '../../../system/linux/netns.ts';
-import { runCommand } from '../../../system/linux/run-command.ts';
+import { runShim } from '../../../system/linux/process/shim.ts';
+import { nftProgram } from '../../../system/linux/net/nft.ts';
+import { openNamespace } from '../../../system/linux/net/netns.ts';
+import { runCommand } from '../../../system/linux/process/run-command.ts';
 import { continueTasks } from '../tasks/continue-tasks.ts';
 import type { Guest } from '../guest.ts';
 import { GUEST_HOOKS } from '../hooks.ts';

@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { messageOf, PlumpError } from '../../../common/base/errors.ts';
 import { borrowsDescriptors, mayRunAway } from '../core/host-rules.ts';
-import type { Started } from '../../../common/model/guest.ts';
-import { connectionsOf, type JobSpec } from '../../../common/model/job-spec.ts';
+import type { Started } from '../../../common/model/job/guest.ts';
+import { connectionsOf, type JobSpec } from '../../../common/model/job/job-spec.ts';
 import { findLaunchedInit } from './launched-init.ts';
 import type { Guest } from '../guest.ts';
 import { buildSandbox, fitsSandbox } from '../lanes/sandbox.ts';

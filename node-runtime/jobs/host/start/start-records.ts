@@ -1,6 +1,6 @@
 // Builds the two messages with which a lane's runner starts a job: one for the sandbox, and one for the program.
 import { isHomeFile } from '../../job/core/home-mounts.ts';
-import { type ShimRecord, userRecords } from '../../../system/linux/shim.ts';
+import { type ShimRecord, userRecords } from '../../../system/linux/process/shim.ts';
 import { descriptorText, environmentRecords, expectedFile, extraRecords } from '../core/job-environment.ts';
 import { borrowsDescriptors } from '../core/host-rules.ts';
 import { launchMounts, mountRecord } from '../core/job-mounts.ts';

@@ -5,20 +5,20 @@ import { checkImages, checkNamespaces } from '../core/image-check.ts';
 import { externalMountKeys, isCoveredInTrial, type JobMount, launchMounts } from '../core/job-mounts.ts';
 import { mayBeRealTime } from '../../job/core/job-limits.ts';
 import { checkRestored, checkThreads, type Expected, replacedFiles } from '../core/task-check.ts';
-import type { DumpRecord } from '../../../common/model/guest.ts';
-import { HOMEFS_TYPE, type JobSpec } from '../../../common/model/job-spec.ts';
+import type { DumpRecord } from '../../../common/model/job/guest.ts';
+import { HOMEFS_TYPE, type JobSpec } from '../../../common/model/job/job-spec.ts';
 import { MFS } from '../../../common/model/mfs.ts';
 import { mountsIn, namespacesIn, rightsIn, rootNamespacesIn } from '../../../system/criu/wire/decoded.ts';
 import { isRealTime, readLimits } from '../../job/linux/process-limits.ts';
-import { readMounts } from '../../../system/linux/mount-table.ts';
-import { readText } from '../../../system/linux/read-text.ts';
+import { readMounts } from '../../../system/linux/files/mount-table.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
 import {
   namespaceInode,
   readHeldPaths,
   readNamespaces,
   readRootDirectory,
   readTask,
-} from '../../../system/linux/task-facts.ts';
+} from '../../../system/linux/process/task-facts.ts';
 import type { Guest } from '../guest.ts';
 import { readHeldFiles } from '../linux/held-files.ts';
 import { tasksOf } from '../tasks/guest-tasks.ts';

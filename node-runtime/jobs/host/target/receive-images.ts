@@ -2,7 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { withIdleTimeout } from '../../../common/base/idle-timeout.ts';
 import { PlumpError } from '../../../common/base/errors.ts';
-import type { JobSpec } from '../../../common/model/job-spec.ts';
+import type { JobSpec } from '../../../common/model/job/job-spec.ts';
 import { growOnDemand } from '../core/growing-reservation.ts';
 import { mayRunAway } from '../core/host-rules.ts';
 import { makeGuestDev, mountImageTmpfs, removeMounts, resizeImageTmpfs, usedBytes } from '../linux/guest-dev.ts';

@@ -1,9 +1,9 @@
 // Continues the tasks that CRIU has left stopped.
 import { constants } from 'node:os';
-import { readText } from '../../../system/linux/read-text.ts';
-import { runShim } from '../../../system/linux/shim.ts';
-import { readTask } from '../../../system/linux/task-facts.ts';
-import type { TaskStatus } from '../../../common/model/task.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
+import { runShim } from '../../../system/linux/process/shim.ts';
+import { readTask } from '../../../system/linux/process/task-facts.ts';
+import type { TaskStatus } from '../../../common/model/job/task.ts';
 import type { Guest } from '../guest.ts';
 import { isStopped, tasksOf } from './guest-tasks.ts';
 import { GUEST_HOOKS } from '../hooks.ts';

@@ -1,7 +1,7 @@
 // Lists the tasks of a guest, and waits for them to stop.
 import { pollUntil } from '../../../common/base/poll-until.ts';
-import { readTask } from '../../../system/linux/task-facts.ts';
-import type { TaskStatus } from '../../../common/model/task.ts';
+import { readTask } from '../../../system/linux/process/task-facts.ts';
+import type { TaskStatus } from '../../../common/model/job/task.ts';
 import type { Guest } from '../guest.ts';
 
 const STOP_TIMEOUT_MS = 5000;

@@ -1,6 +1,6 @@
 // Carries a job's PID counter through a dump and a restore, after which the job would otherwise count from 2.
 import { PlumpError } from '../../../common/base/errors.ts';
-import { runShim } from '../../../system/linux/shim.ts';
+import { runShim } from '../../../system/linux/process/shim.ts';
 import type { Guest } from '../guest.ts';
 import type { GuestHook } from '../guest-hook.ts';
 

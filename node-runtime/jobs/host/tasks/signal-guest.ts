@@ -1,6 +1,6 @@
 // Delivers the signals of `plumpos kill`, `stop` and `cont` to a guest's tasks.
 import { constants } from 'node:os';
-import { sendSignal } from '../../../system/linux/send-signal.ts';
+import { sendSignal } from '../../../system/linux/process/send-signal.ts';
 import type { Guest } from '../guest.ts';
 import { tasksOf } from './guest-tasks.ts';
 
@@ -26,7 +26,7 @@ export function signalGuest(guest: Guest, signal: number, token: string): void {
   const program = tasks.find(({ pid }) => pid === guest.spec.pid);
   const init = tasks.find(({ pid }) => pid === 1);
   if (program === undefined) for (const task of tasks) if (task !== init) sendSignal(task.hostPid, signal);
-  // SIGUSR1 is the request to the shim (jobs/host/native/shim/lifetime.h).
+  // SIGUSR1 is the request to the shim (jobs/host/native/shim/init/lifetime.h).
   if (program !== undefined && init !== undefined && ENDING.has(signal)) sendSignal(init.hostPid, SIGUSR1);
   if (program !== undefined && !(PAUSING.has(signal) && sendSignal(-program.hostPid, signal)))
     sendSignal(program.hostPid, signal);

@@ -1,5 +1,5 @@
 // Computes the resource limits (rlimits) of a job from those of its caller.
-import type { JobSpec } from '../../../common/model/job-spec.ts';
+import type { JobSpec } from '../../../common/model/job/job-spec.ts';
 
 type Limits = JobSpec['rlimits'];
 

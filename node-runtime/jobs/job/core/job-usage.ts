@@ -1,5 +1,5 @@
 // What a job has used over all of its copies. The journal and checkpoints store it, so its names must not change.
-import type { GuestUsage } from '../../../common/model/guest.ts';
+import type { GuestUsage } from '../../../common/model/job/guest.ts';
 
 export interface JobUsage extends Omit<GuestUsage, 'cpuMs' | 'ownBytes'> {
   readonly peakBytes: number;

@@ -1,11 +1,11 @@
 // A job as its home records it. jobs/home/wire/journal-entry.ts converts it to the form that the journal stores.
-import { type ProgramNeeds } from '../../../common/model/architecture.ts';
-import type { XsaveLayout } from '../../../common/model/cpu-compatibility.ts';
-import type { GuestRef } from '../../../common/model/guest.ts';
-import type { PublishedPort } from '../../../common/model/guest-ops.ts';
-import type { JobHint } from '../../../common/model/job.ts';
-import type { JobMask } from '../../../common/model/job-mask.ts';
-import type { Cores, JobSpec, JobTraits } from '../../../common/model/job-spec.ts';
+import { type ProgramNeeds } from '../../../common/model/cpu/architecture.ts';
+import type { XsaveLayout } from '../../../common/model/cpu/cpu-compatibility.ts';
+import type { GuestRef } from '../../../common/model/job/guest.ts';
+import type { PublishedPort } from '../../../common/model/job/guest-ops.ts';
+import type { JobHint } from '../../../common/model/job/job.ts';
+import type { JobMask } from '../../../common/model/job/job-mask.ts';
+import type { Cores, JobSpec, JobTraits } from '../../../common/model/job/job-spec.ts';
 import { endOf, type JobState, type Move } from './job-state.ts';
 import type { JobUsage } from './job-usage.ts';
 import { C_CONSTANTS } from '../../../common/model/c-constants.ts';

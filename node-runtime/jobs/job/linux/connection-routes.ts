@@ -1,7 +1,7 @@
 // Lets the TCP connections of a captured process keep their addresses inside its job.
 import { writeFileSync } from 'node:fs';
-import { openNamespace } from '../../../system/linux/netns.ts';
-import { connectionsOf, type JobSpec } from '../../../common/model/job-spec.ts';
+import { openNamespace } from '../../../system/linux/net/netns.ts';
+import { connectionsOf, type JobSpec } from '../../../common/model/job/job-spec.ts';
 import { addAddressRule, deleteAddressRule, RT_TABLE_LOCAL, RT_TABLE_MAIN, setLocalRoute } from '../wire/rtnetlink.ts';
 import { RouteSocket } from './route-socket.ts';
 

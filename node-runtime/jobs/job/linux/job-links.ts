@@ -2,9 +2,9 @@
 import { dlopen } from 'node:ffi';
 import { closeSync, existsSync, openSync, readdirSync, writeFileSync } from 'node:fs';
 import { PlumpError } from '../../../common/base/errors.ts';
-import { labLinkProgram } from '../../../system/linux/lab-links.ts';
-import { type NetworkNamespace, openNamespace, removeNamespace } from '../../../system/linux/netns.ts';
-import { runCommand } from '../../../system/linux/run-command.ts';
+import { labLinkProgram } from '../../../system/linux/net/lab-links.ts';
+import { type NetworkNamespace, openNamespace, removeNamespace } from '../../../system/linux/net/netns.ts';
+import { runCommand } from '../../../system/linux/process/run-command.ts';
 import {
   addAddress,
   addRule,

@@ -1,5 +1,5 @@
 // Loads the kernel modules that jobs need.
-import type { RunCommand } from '../../../system/linux/run-command.ts';
+import type { RunCommand } from '../../../system/linux/process/run-command.ts';
 
 /** The modules for files and job networks, and the socket diagnostics without which CRIU cannot dump any socket. */
 const MODULES =

@@ -1,7 +1,7 @@
 // Lets jobs resolve host names when home uses a local DNS resolver, which a job cannot reach at 127.0.0.0/8.
 import { readFileSync, realpathSync, writeFileSync } from 'node:fs';
-import { openNamespace } from '../../../system/linux/netns.ts';
-import { runNftDirect } from '../../../system/linux/nftables/nft-direct.ts';
+import { openNamespace } from '../../../system/linux/net/netns.ts';
+import { runNftDirect } from '../../../system/linux/net/nftables/nft-direct.ts';
 
 const FILE = '/etc/resolv.conf';
 /** Jobs see an empty directory here. */

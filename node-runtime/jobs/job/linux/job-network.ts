@@ -1,10 +1,10 @@
 // Opens the parts of the overlay's network namespace that jobs use.
 import { JobLinks } from './job-links.ts';
 import { loadJobModules } from './job-modules.ts';
-import { type NetworkNamespace, openNamespace } from '../../../system/linux/netns.ts';
-import { NftSocket } from '../../../system/linux/nftables/nft-direct.ts';
+import { type NetworkNamespace, openNamespace } from '../../../system/linux/net/netns.ts';
+import { NftSocket } from '../../../system/linux/net/nftables/nft-direct.ts';
 import { OverlayFirewall } from '../../../network/overlay/linux/overlay-firewall.ts';
-import { runCommand } from '../../../system/linux/run-command.ts';
+import { runCommand } from '../../../system/linux/process/run-command.ts';
 
 /** A member's home and host roles must share one instance, because `links` and `gate` cache their kernel state. */
 export interface JobNetwork {

@@ -1,9 +1,9 @@
 // Reads the resource limits and scheduling settings of a process from /proc.
 import { readdirSync } from 'node:fs';
 import { parseProcessStat } from '../../../common/base/process-stat.ts';
-import { readStat } from '../../../system/linux/process-state.ts';
-import type { JobSpec } from '../../../common/model/job-spec.ts';
-import { readBytes } from '../../../system/linux/read-text.ts';
+import { readStat } from '../../../system/linux/process/process-state.ts';
+import type { JobSpec } from '../../../common/model/job/job-spec.ts';
+import { readBytes } from '../../../system/linux/files/read-text.ts';
 
 type Limits = JobSpec['rlimits'];
 

@@ -3,9 +3,9 @@ import { readSync, writeSync } from 'node:fs';
 import os from 'node:os';
 import { getSystemErrorMessage } from 'node:util';
 import { PlumpError } from '../../../common/base/errors.ts';
-import { type NetlinkSocket, openNetlinkSocket } from '../../../system/linux/netlink-socket.ts';
-import { encodeRequest, NETLINK_HEADER_BYTES, NLM_F } from '../../../system/linux/netlink.ts';
-import type { NetworkNamespace } from '../../../system/linux/netns.ts';
+import { type NetlinkSocket, openNetlinkSocket } from '../../../system/linux/net/netlink-socket.ts';
+import { encodeRequest, NETLINK_HEADER_BYTES, NLM_F } from '../../../system/linux/net/netlink.ts';
+import type { NetworkNamespace } from '../../../system/linux/net/netns.ts';
 import type { RouteRequest } from '../wire/rtnetlink.ts';
 
 type ErrnoName = keyof typeof os.constants.errno;

@@ -1,6 +1,6 @@
 // Tells whether an ended job has left anything in its network namespace that the next job could find.
-import { openNamespace } from '../../../system/linux/netns.ts';
-import { readBytes } from '../../../system/linux/read-text.ts';
+import { openNamespace } from '../../../system/linux/net/netns.ts';
+import { readBytes } from '../../../system/linux/files/read-text.ts';
 
 /** The lines of /proc/net/protocols that count a socket. Netlink sockets of the kernel are always there. */
 const PROTOCOL_IN_USE = /^(?!NETLINK )\S+ +\d+ +[1-9]/m;

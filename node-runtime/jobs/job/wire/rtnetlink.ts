@@ -1,5 +1,5 @@
 // Encodes the rtnetlink(7) requests that build a job's network, for a little-endian machine.
-import { encodeAttribute as attribute, ipv4Bytes, ipv6Bytes, NLM_F } from '../../../system/linux/netlink.ts';
+import { encodeAttribute as attribute, ipv4Bytes, ipv6Bytes, NLM_F } from '../../../system/linux/net/netlink.ts';
 
 /** One request, without its netlink header. */
 export interface RouteRequest {

@@ -1,7 +1,7 @@
 // Decodes the line with which a member introduces a caller to a file server (jobs/mfs/native/mfs/caller.c).
 import { PlumpError } from '../../../common/base/errors.ts';
-import { decodeGuestRef, type GuestRef } from '../../../common/model/guest.ts';
-import { decodeJobUser, type JobUser } from '../../../common/model/job-spec.ts';
+import { decodeGuestRef, type GuestRef } from '../../../common/model/job/guest.ts';
+import { decodeJobUser, type JobUser } from '../../../common/model/job/job-spec.ts';
 
 /** Who the caller claims to be: a job on the sender, or a local user of the sender. */
 export type Hello = { readonly job: GuestRef } | { readonly user: JobUser };

@@ -1,7 +1,7 @@
 // Formats the list from which /mfs takes its directories (jobs/mfs/native/mfs/members.c).
-import { is32Bit } from '../../../common/model/architecture.ts';
-import { numberText } from '../../../common/model/find-node.ts';
-import { isLiving, type NodeView } from '../../../common/model/member.ts';
+import { is32Bit } from '../../../common/model/cpu/architecture.ts';
+import { numberText } from '../../../common/model/member/find-node.ts';
+import { isLiving, type NodeView } from '../../../common/model/member/member.ts';
 
 /** The other entries of /mfs, and whatever reads as a number. */
 const RESERVED = /^(?:here|home|select|selected|magic|lastexec|\d+|0x[0-9a-f]+)$/i;

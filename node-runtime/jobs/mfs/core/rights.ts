@@ -1,7 +1,7 @@
 // Decides with whose rights a file server acts for a caller. See "/mfs" in docs/security.md.
 import { PlumpError } from '../../../common/base/errors.ts';
 import { comingCopies, type Job } from '../../job/core/job.ts';
-import type { JobUser } from '../../../common/model/job-spec.ts';
+import type { JobUser } from '../../../common/model/job/job-spec.ts';
 import type { Claim, Confirmation } from '../../../common/model/mfs.ts';
 import type { Hello } from './hello.ts';
 import { hasEnded } from '../../job/core/job-state.ts';

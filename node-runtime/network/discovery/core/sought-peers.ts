@@ -1,5 +1,5 @@
 // Distributes the unicast announcements for the addresses of a map over NICs and rounds.
-import { isOnSubnet } from '../../../common/model/ipv4.ts';
+import { isOnSubnet } from '../../../common/model/net/ipv4.ts';
 
 /** A NIC through which a peer may be reachable. */
 export interface OutgoingNic {

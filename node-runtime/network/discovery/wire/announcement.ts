@@ -1,5 +1,5 @@
 // The types and constants of the SSDP messages that members exchange.
-import type { Endpoint } from '../../../common/model/member.ts';
+import type { Endpoint } from '../../../common/model/member/member.ts';
 
 /** A member announces its presence or its departure, searches for members, or responds to a search. */
 export type AnnouncementKind = 'alive' | 'bye' | 'search' | 'response';

@@ -1,8 +1,8 @@
 // The strict decoder for SSDP messages whose signature has been verified.
 import { PlumpError } from '../../../common/base/errors.ts';
-import { isHostAddress } from '../../../common/model/ipv4.ts';
-import { type Endpoint, PROTOCOL } from '../../../common/model/member.ts';
-import { isWireGuardKey } from '../../../common/model/overlay-address.ts';
+import { isHostAddress } from '../../../common/model/net/ipv4.ts';
+import { type Endpoint, PROTOCOL } from '../../../common/model/member/member.ts';
+import { isWireGuardKey } from '../../../common/model/net/overlay-address.ts';
 import { type Announcement, type AnnouncementKind, MAX_ENDPOINTS, SERVICE, type Via } from './announcement.ts';
 
 const START_LINES: Readonly<Record<string, 'notify' | 'search' | 'response'>> = {

@@ -1,6 +1,6 @@
 // Builds the entry of a member whose protocol is another one, so that only its announcements can be read.
-import { UNKNOWN_CPU } from '../../../common/model/cpu-compatibility.ts';
-import type { MemberEntry } from '../../../common/model/member.ts';
+import { UNKNOWN_CPU } from '../../../common/model/cpu/cpu-compatibility.ts';
+import type { MemberEntry } from '../../../common/model/member/member.ts';
 import type { Hint } from './peer-sync.ts';
 
 const UNKNOWN = {

@@ -1,6 +1,6 @@
 // Builds the list of members that the other services read. They read it many times a second, and it rarely changes.
 import type { Clock } from '../../../common/base/clock.ts';
-import type { MemberEntry, NodeView } from '../../../common/model/member.ts';
+import type { MemberEntry, NodeView } from '../../../common/model/member/member.ts';
 import type { OwnEntry } from './own-entry.ts';
 import type { Peer, PeerTable } from './peer-table.ts';
 

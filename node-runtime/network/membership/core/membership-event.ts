@@ -1,5 +1,5 @@
 // The events that the membership protocol reports.
-import type { MemberEntry } from '../../../common/model/member.ts';
+import type { MemberEntry } from '../../../common/model/member/member.ts';
 
 /** A change as this member sees it. */
 export type MembershipEvent =

@@ -1,8 +1,8 @@
 // The membership protocol: SWIM with Lifeguard's extensions, push-pull sync, and recontact of dead members.
 import type { Clock } from '../../../common/base/clock.ts';
 import { pollAfter } from '../../../common/base/paced-polls.ts';
-import type { Message, Update } from '../../../common/model/gossip-message.ts';
-import type { MemberEntry, NodeView } from '../../../common/model/member.ts';
+import type { Message, Update } from '../../../common/model/member/gossip-message.ts';
+import type { MemberEntry, NodeView } from '../../../common/model/member/member.ts';
 import { GossipQueue, retransmitLimit } from './queue.ts';
 import { overrides } from './update.ts';
 import { PeerSync, type Hint } from './peer-sync.ts';

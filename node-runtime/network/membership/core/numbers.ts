@@ -1,6 +1,6 @@
 // Assigns openMosix node numbers and resolves collisions between them.
-import { isLinkLocal } from '../../../common/model/ipv4.ts';
-import type { MemberEntry } from '../../../common/model/member.ts';
+import { isLinkLocal } from '../../../common/model/net/ipv4.ts';
+import type { MemberEntry } from '../../../common/model/member/member.ts';
 
 /** Returns the low 16 bits of an address, as openMosix's autodiscovery did, or 0 if there is no address. */
 function numberOf(address: string): number {

@@ -1,6 +1,6 @@
 // This member's own entry and incarnation number.
-import type { Update } from '../../../common/model/gossip-message.ts';
-import type { MemberEntry } from '../../../common/model/member.ts';
+import type { Update } from '../../../common/model/member/gossip-message.ts';
+import type { MemberEntry } from '../../../common/model/member/member.ts';
 import { newerEntry } from './update.ts';
 
 /** The fields of its entry that a member can change while it runs. */

@@ -1,7 +1,12 @@
 // Anti-entropy: contacts newly announced and dead members, and runs the periodic push-pull sync.
 import type { Clock } from '../../../common/base/clock.ts';
-import { type Digest, IDS_PER_MESSAGE, type Message, type Update } from '../../../common/model/gossip-message.ts';
-import type { MemberEntry } from '../../../common/model/member.ts';
+import {
+  type Digest,
+  IDS_PER_MESSAGE,
+  type Message,
+  type Update,
+} from '../../../common/model/member/gossip-message.ts';
+import type { MemberEntry } from '../../../common/model/member/member.ts';
 import { compare, type Range, toRanges } from './sync.ts';
 import type { OwnEntry } from './own-entry.ts';
 import { digestOf, isLiving, type Peer, type PeerTable, type Random, updateOf } from './peer-table.ts';

@@ -1,6 +1,6 @@
 // The table of the other members, with the probe order and lookup indexes.
-import type { Digest, GossipState, Update } from '../../../common/model/gossip-message.ts';
-import type { MemberEntry, MemberState } from '../../../common/model/member.ts';
+import type { Digest, GossipState, Update } from '../../../common/model/member/gossip-message.ts';
+import type { MemberEntry, MemberState } from '../../../common/model/member/member.ts';
 import type { Refutations } from './patience.ts';
 
 /** This member's view of another member. */

@@ -1,8 +1,8 @@
 // SWIM's failure detector, with direct and indirect probes.
 import type { Clock } from '../../../common/base/clock.ts';
-import type { Message } from '../../../common/model/gossip-message.ts';
+import type { Message } from '../../../common/model/member/gossip-message.ts';
 import type { LocalHealth } from './local-health.ts';
-import { isLiving } from '../../../common/model/member.ts';
+import { isLiving } from '../../../common/model/member/member.ts';
 import { patienceFor } from './patience.ts';
 import type { Peer } from './peer-table.ts';
 import type { Settings } from './settings.ts';

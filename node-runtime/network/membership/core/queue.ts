@@ -1,5 +1,5 @@
 // The queue of updates that are still to be gossiped.
-import type { Update } from '../../../common/model/gossip-message.ts';
+import type { Update } from '../../../common/model/member/gossip-message.ts';
 
 /** Returns how often an update is sent: mult · ⌈log10(n + 1)⌉ (memberlist's `RetransmitMult`). */
 export function retransmitLimit(mult: number, members: number): number {

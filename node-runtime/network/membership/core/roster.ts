@@ -1,7 +1,7 @@
 // The member state machine: applies updates, runs suspicions, and resolves duplicate MACs and addresses.
 import type { Clock } from '../../../common/base/clock.ts';
-import type { Update } from '../../../common/model/gossip-message.ts';
-import type { MemberEntry } from '../../../common/model/member.ts';
+import type { Update } from '../../../common/model/member/gossip-message.ts';
+import type { MemberEntry } from '../../../common/model/member/member.ts';
 import type { GossipQueue } from './queue.ts';
 import { newerEntry, overrides } from './update.ts';
 import type { LocalHealth } from './local-health.ts';

@@ -1,6 +1,6 @@
 // The suspicion timer: how long a suspect has to refute before it is declared dead.
 import type { Clock } from '../../../common/base/clock.ts';
-import type { Abi } from '../../../common/model/architecture.ts';
+import type { Abi } from '../../../common/model/cpu/architecture.ts';
 import type { Settings } from './settings.ts';
 
 /**

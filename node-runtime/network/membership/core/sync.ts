@@ -1,5 +1,5 @@
 // Splits and compares the digests of a push-pull sync.
-import type { Digest } from '../../../common/model/gossip-message.ts';
+import type { Digest } from '../../../common/model/member/gossip-message.ts';
 import { digestIsNewer } from './update.ts';
 
 /** The digests of all members that the sender knows with `after` < id ≤ `upto`, sorted by id. */

@@ -1,5 +1,5 @@
 // The interface through which the membership protocol sends its messages.
-import type { Message, Update } from '../../../common/model/gossip-message.ts';
+import type { Message, Update } from '../../../common/model/member/gossip-message.ts';
 
 /** Sends to overlay addresses. Messages may be lost, duplicated, delayed or reordered. */
 export interface Transport {

@@ -1,6 +1,6 @@
 // The precedence rules between two pieces of information about one member.
-import type { Digest, GossipState, Update } from '../../../common/model/gossip-message.ts';
-import type { MemberEntry } from '../../../common/model/member.ts';
+import type { Digest, GossipState, Update } from '../../../common/model/member/gossip-message.ts';
+import type { MemberEntry } from '../../../common/model/member/member.ts';
 
 const RANK: Record<GossipState, number> = { alive: 0, suspect: 1, dead: 2, left: 3 };
 

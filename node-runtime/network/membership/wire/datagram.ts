@@ -5,8 +5,8 @@ import {
   IDS_PER_MESSAGE,
   type Message,
   type Update,
-} from '../../../common/model/gossip-message.ts';
-import { type MemberEntry, PROTOCOL } from '../../../common/model/member.ts';
+} from '../../../common/model/member/gossip-message.ts';
+import { type MemberEntry, PROTOCOL } from '../../../common/model/member/member.ts';
 import { entryBytes, ID_BYTES, readEntry, readId, writeId } from './entry.ts';
 import { Reader, invalidField } from './reader.ts';
 import { Writer } from './writer.ts';

@@ -1,9 +1,9 @@
 // Encodes and decodes a member's entry inside a gossip update.
-import { ABIS } from '../../../common/model/architecture.ts';
-import { CPU_FLAGS } from '../../../common/model/cpu-flags.ts';
-import { CPU_VENDORS, type CpuModel } from '../../../common/model/cpu-model.ts';
-import { ENTRY_LIMITS as LIMIT } from '../../../common/model/gossip-message.ts';
-import type { Endpoint, MemberEntry } from '../../../common/model/member.ts';
+import { ABIS } from '../../../common/model/cpu/architecture.ts';
+import { CPU_FLAGS } from '../../../common/model/cpu/cpu-flags.ts';
+import { CPU_VENDORS, type CpuModel } from '../../../common/model/cpu/cpu-model.ts';
+import { ENTRY_LIMITS as LIMIT } from '../../../common/model/member/gossip-message.ts';
+import type { Endpoint, MemberEntry } from '../../../common/model/member/member.ts';
 import { type Reader, invalidField } from './reader.ts';
 import { Writer } from './writer.ts';
 

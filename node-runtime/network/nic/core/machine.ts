@@ -1,6 +1,6 @@
 // The DHCP client state machine (RFC 2131 §4.4). It does no I/O.
 import type { Clock } from '../../../common/base/clock.ts';
-import type { DhcpReply, DhcpRequest, LeaseTerms } from '../../../common/model/dhcp.ts';
+import type { DhcpReply, DhcpRequest, LeaseTerms } from '../../../common/model/net/dhcp.ts';
 import { SENDS_IN_ROUND, waitAfterSend, waitBetweenRounds, waitWhileExtending } from './retransmission.ts';
 
 /** The states of RFC 2131 figure 5, plus PROBING for the conflict check of §3.1 step 5. */

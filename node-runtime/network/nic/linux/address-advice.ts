@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs';
 import { messageOf } from '../../../common/base/errors.ts';
 import { shellWord } from '../../../common/base/shell-word.ts';
-import { lanInterfaces } from '../../../system/linux/lan-interfaces.ts';
-import { runCommand } from '../../../system/linux/run-command.ts';
-import { isLinkLocal } from '../../../common/model/ipv4.ts';
+import { lanInterfaces } from '../../../system/linux/net/lan-interfaces.ts';
+import { runCommand } from '../../../system/linux/process/run-command.ts';
+import { isLinkLocal } from '../../../common/model/net/ipv4.ts';
 import { readAddresses } from './addresses.ts';
 
 const SERVICE = 'org.freedesktop.NetworkManager';

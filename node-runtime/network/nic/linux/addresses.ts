@@ -1,7 +1,7 @@
 // Sets and reads the IPv4 addresses and routes of a NIC with `ip`.
 import { writeFileSync } from 'node:fs';
-import type { DhcpRoute } from '../../../common/model/dhcp.ts';
-import type { RunCommand } from '../../../system/linux/run-command.ts';
+import type { DhcpRoute } from '../../../common/model/net/dhcp.ts';
+import type { RunCommand } from '../../../system/linux/process/run-command.ts';
 
 export interface AddressSetting {
   readonly address: string;

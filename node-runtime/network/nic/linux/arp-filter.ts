@@ -1,5 +1,5 @@
 // Builds the classic BPF filter with which the kernel drops ARP packets that do not concern our address.
-import type { Instruction } from '../../../system/linux/socket-filter.ts';
+import type { Instruction } from '../../../system/linux/net/socket-filter.ts';
 
 const LOAD_WORD = 0x20;
 const LOAD_HALF = 0x28;

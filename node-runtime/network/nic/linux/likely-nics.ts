@@ -1,8 +1,8 @@
 // Guesses through which of a head's interfaces the other PCs are reached.
 import { existsSync } from 'node:fs';
-import { isEthernetLike } from '../../../system/linux/ethernet-like.ts';
-import { lanInterfaces } from '../../../system/linux/lan-interfaces.ts';
-import { readText } from '../../../system/linux/read-text.ts';
+import { isEthernetLike } from '../../../system/linux/net/ethernet-like.ts';
+import { lanInterfaces } from '../../../system/linux/net/lan-interfaces.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
 import { unaddressedNics } from './unusable-nics.ts';
 
 /** Whether PCs are likely to be plugged into it, which excludes Wi-Fi and the bridges of containers. */

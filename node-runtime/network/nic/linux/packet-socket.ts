@@ -2,7 +2,7 @@
 import { dlopen } from 'node:ffi';
 import { readFileSync } from 'node:fs';
 import { PlumpError } from '../../../common/base/errors.ts';
-import { filterSocket, type Instruction } from '../../../system/linux/socket-filter.ts';
+import { filterSocket, type Instruction } from '../../../system/linux/net/socket-filter.ts';
 
 const AF_PACKET = 17;
 /** SOCK_DGRAM (the kernel builds the Ethernet header) | SOCK_CLOEXEC | SOCK_NONBLOCK. */

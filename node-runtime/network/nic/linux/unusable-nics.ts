@@ -1,7 +1,7 @@
 // Finds NICs in sysfs that are present but cannot be used, so that `plumpos status` can name them.
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
-import { readText } from '../../../system/linux/read-text.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
 
 /**
  * Lists the wired NICs that have a carrier but no IPv4 address. A NIC counts as addressed when a bridge, bond or VLAN

@@ -2,7 +2,7 @@
 import knownOptions from 'dhcp/lib/options.js';
 import protocol from 'dhcp/lib/protocol.js';
 import { messageOf } from '../../../common/base/errors.ts';
-import type { DhcpReply, DhcpRequest } from '../../../common/model/dhcp.ts';
+import type { DhcpReply, DhcpRequest } from '../../../common/model/net/dhcp.ts';
 import { leaseTerms } from './lease-terms.ts';
 import { addressBytes, addressOption, malformed, numberOption, OPTION, readOptions, textOption } from './options.ts';
 

@@ -1,6 +1,6 @@
 // Validates the options of a DHCP offer or acknowledgement and turns them into lease terms.
-import type { DhcpRoute, LeaseTerms } from '../../../common/model/dhcp.ts';
-import { isHostAddress } from '../../../common/model/ipv4.ts';
+import type { DhcpRoute, LeaseTerms } from '../../../common/model/net/dhcp.ts';
+import { isHostAddress } from '../../../common/model/net/ipv4.ts';
 import {
   addressBytes,
   addressOption,

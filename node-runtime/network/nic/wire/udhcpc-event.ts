@@ -1,6 +1,6 @@
 // The event script for busybox's DHCP client, and the parser of the script's output.
-import type { DhcpRoute, LeaseTerms } from '../../../common/model/dhcp.ts';
-import { isDotted, isHostAddress } from '../../../common/model/ipv4.ts';
+import type { DhcpRoute, LeaseTerms } from '../../../common/model/net/dhcp.ts';
+import { isDotted, isHostAddress } from '../../../common/model/net/ipv4.ts';
 import { hostLabel, networkCidr, renewalTimes, MIN_LEASE_SECONDS } from './lease-terms.ts';
 
 /**

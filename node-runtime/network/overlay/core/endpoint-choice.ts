@@ -1,6 +1,6 @@
 // Chooses which of a peer's LAN addresses WireGuard uses, with failover and backoff.
-import { addressNumber } from '../../../common/model/ipv4.ts';
-import type { Endpoint } from '../../../common/model/member.ts';
+import { addressNumber } from '../../../common/model/net/ipv4.ts';
+import type { Endpoint } from '../../../common/model/member/member.ts';
 
 /** A local address on a NIC that is up. */
 export interface OwnAddress {

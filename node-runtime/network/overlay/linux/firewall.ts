@@ -1,8 +1,8 @@
 // Reads this machine's firewall rules, and suggests the command that opens the cluster's ports.
 import { existsSync } from 'node:fs';
 import { shellWord } from '../../../common/base/shell-word.ts';
-import { runCommand, type RunCommand } from '../../../system/linux/run-command.ts';
-import type { LanPorts } from '../../../common/model/ports.ts';
+import { runCommand, type RunCommand } from '../../../system/linux/process/run-command.ts';
+import type { LanPorts } from '../../../common/model/net/ports.ts';
 import { likelyNics } from '../../nic/linux/likely-nics.ts';
 import { type Chain, closes, type Rule, type Ruleset } from './firewall-rules.ts';
 

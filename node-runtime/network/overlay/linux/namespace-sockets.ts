@@ -3,7 +3,7 @@ import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { dlopen } from 'node:ffi';
 import { type Server, Socket } from 'node:net';
 import { PlumpError } from '../../../common/base/errors.ts';
-import type { NetworkNamespace } from '../../../system/linux/netns.ts';
+import type { NetworkNamespace } from '../../../system/linux/net/netns.ts';
 
 const AF_INET6 = 10;
 /** SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK. */

@@ -1,9 +1,9 @@
 // The nftables rules of the overlay's network namespace.
 import { hash } from 'node:crypto';
-import { FILE_PORTS, PORTS } from '../../../common/model/ports.ts';
+import { FILE_PORTS, PORTS } from '../../../common/model/net/ports.ts';
 import { OVERLAY_DEVICE } from './wireguard.ts';
-import { type Nft, nftProgram } from '../../../system/linux/nft.ts';
-import type { RunCommand } from '../../../system/linux/run-command.ts';
+import { type Nft, nftProgram } from '../../../system/linux/net/nft.ts';
+import type { RunCommand } from '../../../system/linux/process/run-command.ts';
 
 /** The names of the table's sets. Their elements change at run time while the rules stay the same. */
 export const FILTER_SETS = {

@@ -1,6 +1,6 @@
 // Changes the sets of the overlay's packet filter at run time: job addresses, owners and ports.
 import { AsyncMemo } from '../../../common/base/async-memo.ts';
-import type { Nft } from '../../../system/linux/nft.ts';
+import type { Nft } from '../../../system/linux/net/nft.ts';
 import { FILTER_SETS } from './overlay-filter.ts';
 
 type SetName = (typeof FILTER_SETS)[keyof typeof FILTER_SETS];

@@ -2,7 +2,7 @@
 import { createPrivateKey, createPublicKey, generateKeyPairSync } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { replaceFile } from '../../../system/linux/replace-file.ts';
+import { replaceFile } from '../../../system/linux/files/replace-file.ts';
 
 /** A key pair in base64, as `wg` writes it. */
 export interface WireGuardKeys {

@@ -1,9 +1,9 @@
 // Creates and configures the WireGuard interface with `ip` and `wg`.
 import { messageOf, PlumpError } from '../../../common/base/errors.ts';
-import { isWireGuardKey } from '../../../common/model/overlay-address.ts';
-import { labLinkProgram } from '../../../system/linux/lab-links.ts';
-import type { NetworkNamespace } from '../../../system/linux/netns.ts';
-import type { RunCommand } from '../../../system/linux/run-command.ts';
+import { isWireGuardKey } from '../../../common/model/net/overlay-address.ts';
+import { labLinkProgram } from '../../../system/linux/net/lab-links.ts';
+import type { NetworkNamespace } from '../../../system/linux/net/netns.ts';
+import type { RunCommand } from '../../../system/linux/process/run-command.ts';
 import type { WireGuardKeys } from './wireguard-keys.ts';
 
 /** The name of the overlay's interface on every member. */

@@ -1,10 +1,10 @@
 // The target's side of probe and reserve: answers requests for capacity and offers capacity to overloaded members.
-import { type Handle, isSlot, type LoadMessage, OFFER } from '../../../common/model/load-message.ts';
+import { type Handle, isSlot, type LoadMessage, OFFER } from '../../../common/model/member/load-message.ts';
 import type { BalanceContext } from './balance-context.ts';
-import { demandIn } from './load-entry.ts';
-import type { ClusterEstimate } from './cluster-estimate.ts';
+import { demandIn } from './load/load-entry.ts';
+import type { ClusterEstimate } from './load/cluster-estimate.ts';
 import { admissibleJobs } from './capacity.ts';
-import { BUSY_CPU, betterOff, capacity, hasOneTooMany, slowness, type CpuDemand } from './slowness.ts';
+import { BUSY_CPU, betterOff, capacity, hasOneTooMany, slowness, type CpuDemand } from './load/slowness.ts';
 import { knowsBetter } from './targets.ts';
 
 /** The weight of a CPU-bound job. Offers are made for jobs of this weight. */

@@ -8,18 +8,18 @@ import {
   type Handle,
   type LoadMessage,
   messageBytes,
-} from '../../../common/model/load-message.ts';
+} from '../../../common/model/member/load-message.ts';
 import type { BalanceHost } from './balance-host.ts';
-import { ByteBudget } from './byte-budget.ts';
-import { type ClusterEstimate, estimateCluster } from './cluster-estimate.ts';
+import { ByteBudget } from './load/byte-budget.ts';
+import { type ClusterEstimate, estimateCluster } from './load/cluster-estimate.ts';
 import { type Knobs, OPEN_KNOBS } from './knobs.ts';
-import { LoadMeter } from './load-meter.ts';
-import { LoadView } from './load-view.ts';
+import { LoadMeter } from './load/load-meter.ts';
+import { LoadView } from './load/load-view.ts';
 import { Reservations } from './reservations.ts';
-import { RunTimes } from './run-times.ts';
+import { RunTimes } from './queue/run-times.ts';
 import type { BalanceSettings } from './settings.ts';
-import { freeSlotsIn, ONE_CPU } from './slot-count.ts';
-import { capacity, type CpuDemand } from './slowness.ts';
+import { freeSlotsIn, ONE_CPU } from './queue/slot-count.ts';
+import { capacity, type CpuDemand } from './load/slowness.ts';
 import { PeerBackoff } from './peer-backoff.ts';
 
 /** It is below 2, so that an idle CPU behind a slow link still wins against a shared one. */

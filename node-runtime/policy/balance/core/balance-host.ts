@@ -1,8 +1,8 @@
 // The interface between the pure balancer and the member that it runs on.
-import type { AskReason, Handle, LoadMessage } from '../../../common/model/load-message.ts';
-import type { CoreLayout } from '../../../common/model/speed.ts';
-import type { JobFacts } from './job-choice.ts';
-import type { MoveCost } from './move-cost.ts';
+import type { AskReason, Handle, LoadMessage } from '../../../common/model/member/load-message.ts';
+import type { CoreLayout } from '../../../common/model/cpu/speed.ts';
+import type { JobFacts } from './offload/job-choice.ts';
+import type { MoveCost } from './offload/move-cost.ts';
 
 /** Implemented by the agent and by the simulator. */
 export interface BalanceHost {

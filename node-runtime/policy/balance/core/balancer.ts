@@ -1,16 +1,16 @@
 // The entry point of the balancing algorithm: dispatches ticks, datagrams and job events to its parts.
-import { FIELD, type Handle, isSlot, type LoadMessage, OFFER } from '../../../common/model/load-message.ts';
+import { FIELD, type Handle, isSlot, type LoadMessage, OFFER } from '../../../common/model/member/load-message.ts';
 import { LoadProber } from './load-prober.ts';
 import { BalanceContext, type BalancerDeps, takesOnlyOwn } from './balance-context.ts';
-import { demandIn } from './load-entry.ts';
-import type { JobFacts } from './job-choice.ts';
+import { demandIn } from './load/load-entry.ts';
+import type { JobFacts } from './offload/job-choice.ts';
 import type { Knobs } from './knobs.ts';
-import { Offloader } from './offloader.ts';
-import { SlotQueue } from './slot-queue.ts';
-import { Slots } from './slots.ts';
-import { type NewJob, type StartPlace, Starter } from './starter.ts';
+import { Offloader } from './offload/offloader.ts';
+import { SlotQueue } from './queue/slot-queue.ts';
+import { Slots } from './queue/slots.ts';
+import { type NewJob, type StartPlace, Starter } from './queue/starter.ts';
 import { CPU_BOUND, Admission } from './admission.ts';
-import type { Slot, WaitingJob } from './waiting-jobs.ts';
+import type { Slot, WaitingJob } from './queue/waiting-jobs.ts';
 
 /**
  * The balancer of one member: load gossip, the queue and placement of new jobs, and migration by probe and reserve.

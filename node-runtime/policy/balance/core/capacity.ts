@@ -1,8 +1,8 @@
 // Computes how many jobs a member accepts from a sender.
-import type { AskReason } from '../../../common/model/load-message.ts';
-import type { ClusterEstimate } from './cluster-estimate.ts';
+import type { AskReason } from '../../../common/model/member/load-message.ts';
+import type { ClusterEstimate } from './load/cluster-estimate.ts';
 import type { BalanceSettings } from './settings.ts';
-import { betterOff, capacity, type CpuDemand } from './slowness.ts';
+import { betterOff, capacity, type CpuDemand } from './load/slowness.ts';
 
 /** A request for capacity. */
 export interface CapacityRequest {

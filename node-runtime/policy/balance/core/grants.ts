@@ -1,7 +1,7 @@
 // Tracks the capacity that other members have reserved for this member's jobs.
-import type { Handle } from '../../../common/model/load-message.ts';
-import type { CpuDemand } from './slowness.ts';
-import { lastSlowness } from './slowness.ts';
+import type { Handle } from '../../../common/model/member/load-message.ts';
+import type { CpuDemand } from './load/slowness.ts';
+import { lastSlowness } from './load/slowness.ts';
 
 /** A reservation on another member. */
 export interface Grant {

@@ -1,11 +1,11 @@
 // The sender's side of probe and reserve: requests capacity from several members and collects their grants.
-import { FIELD, type Handle, type LoadMessage, SLOT } from '../../../common/model/load-message.ts';
+import { FIELD, type Handle, type LoadMessage, SLOT } from '../../../common/model/member/load-message.ts';
 import { type BalanceContext, takesOnlyOwn } from './balance-context.ts';
-import { bestCpus } from './cpu-tiers.ts';
-import { demandIn } from './load-entry.ts';
+import { bestCpus } from './load/cpu-tiers.ts';
+import { demandIn } from './load/load-entry.ts';
 import type { Grant } from './grants.ts';
 import type { BalanceSettings } from './settings.ts';
-import type { CpuDemand } from './slowness.ts';
+import type { CpuDemand } from './load/slowness.ts';
 
 /** A member that refused a request is skipped for this long. */
 const REFUSAL_SKIP_MS = 2000;

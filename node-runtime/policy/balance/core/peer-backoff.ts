@@ -1,6 +1,6 @@
 // Tracks members that did not honour their advertised capacity.
 import { nextBackoffMs } from '../../../common/base/backoff.ts';
-import type { Handle } from '../../../common/model/load-message.ts';
+import type { Handle } from '../../../common/model/member/load-message.ts';
 import type { BalanceSettings } from './settings.ts';
 
 interface BackoffState {

@@ -1,7 +1,7 @@
 // Searches the known load entries for members that could take a job.
-import { FIELD, type Handle } from '../../../common/model/load-message.ts';
+import { FIELD, type Handle } from '../../../common/model/member/load-message.ts';
 import type { BalanceContext } from './balance-context.ts';
-import { betterOff, lastSlowness, slowness, type CpuDemand } from './slowness.ts';
+import { betterOff, lastSlowness, slowness, type CpuDemand } from './load/slowness.ts';
 
 /** A member whose entry has this age counts as twice as slow. */
 const STALENESS_MS = 10_000;

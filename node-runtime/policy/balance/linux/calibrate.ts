@@ -1,8 +1,8 @@
 // Runs the native calibrate program and parses its output.
 import { PlumpError } from '../../../common/base/errors.ts';
-import type { CoreRates } from '../../../common/model/speed.ts';
-import { CALIBRATE } from '../../../system/linux/native-program.ts';
-import { runCommand, type RunCommand } from '../../../system/linux/run-command.ts';
+import type { CoreRates } from '../../../common/model/cpu/speed.ts';
+import { CALIBRATE } from '../../../system/linux/process/native-program.ts';
+import { runCommand, type RunCommand } from '../../../system/linux/process/run-command.ts';
 
 /**
  * Measures hardware cores concurrently. This takes under 2 s on an idle machine and up to 15 s on a busy one.

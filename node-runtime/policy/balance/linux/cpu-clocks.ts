@@ -1,7 +1,7 @@
 // Reads the clock rates of the CPUs. On x86, the kernel derives `scaling_cur_freq` from the APERF and MPERF counters, so
 // it shows throttling. A virtual machine has no such file.
-import { readText } from '../../../system/linux/read-text.ts';
-import type { LogicalCpu } from '../../../common/model/speed.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
+import type { LogicalCpu } from '../../../common/model/cpu/speed.ts';
 
 /** A CPU that is idle for more than this share of the time may have lowered its clock merely to save power. */
 const MAX_IDLE = 0.1;

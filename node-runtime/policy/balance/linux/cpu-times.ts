@@ -1,5 +1,5 @@
 // Reads how long the machine's tasks ran and waited for a CPU.
-import { readText } from '../../../system/linux/read-text.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
 
 /** USER_HZ, the unit of /proc/stat. */
 const TICKS_PER_SECOND = 100;

@@ -1,8 +1,8 @@
 // Reads the report in which /mfs gives each job's traffic of the last second (jobs/mfs/native/mfs/traffic.c).
 import { existsSync } from 'node:fs';
-import { readText } from '../../../system/linux/read-text.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
 import { MFS } from '../../../common/model/mfs.ts';
-import { type FileUse, smoothedUses } from '../core/file-use.ts';
+import { type FileUse, smoothedUses } from '../core/offload/file-use.ts';
 import type { GuestReading } from '../guest-readings.ts';
 
 const REPORT = `${MFS.run}/traffic`;

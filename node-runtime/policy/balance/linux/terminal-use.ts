@@ -1,7 +1,7 @@
 // Detects interactive jobs by the access time of their terminal.
 import { close, closeSync, fstatSync } from 'node:fs';
 import { dlopen } from 'node:ffi';
-import { readDescriptor } from '../../../system/linux/task-facts.ts';
+import { readDescriptor } from '../../../system/linux/process/task-facts.ts';
 
 const PTY = /^\/dev\/pts\/\d+$/;
 

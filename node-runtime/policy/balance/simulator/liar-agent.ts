@@ -1,5 +1,5 @@
 // A dishonest member for simulations.
-import { ENTRY_FIELDS, FIELD, type Handle } from '../../../common/model/load-message.ts';
+import { ENTRY_FIELDS, FIELD, type Handle } from '../../../common/model/member/load-message.ts';
 import type { AgentDeps, MakeAgent, MemberAgent } from './member-agent.ts';
 import type { Liar } from './scenario.ts';
 

@@ -1,6 +1,6 @@
 // Collects the statistics of a simulation run.
 import { BALANCE } from '../core/settings.ts';
-import { type CpuDemand, hasOneTooMany, slowness } from '../core/slowness.ts';
+import { type CpuDemand, hasOneTooMany, slowness } from '../core/load/slowness.ts';
 import { isDynamic, type Scenario } from './scenario.ts';
 import type { SimJob } from './sim-job.ts';
 import type { SimMember } from './sim-member.ts';

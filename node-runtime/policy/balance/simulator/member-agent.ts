@@ -1,10 +1,10 @@
 // The interface between a simulated member and its balancing policy.
 import type { BalanceHost } from '../core/balance-host.ts';
-import type { JobFacts } from '../core/job-choice.ts';
-import type { NewJob, StartPlace } from '../core/starter.ts';
-import type { WaitingJob } from '../core/waiting-jobs.ts';
+import type { JobFacts } from '../core/offload/job-choice.ts';
+import type { NewJob, StartPlace } from '../core/queue/starter.ts';
+import type { WaitingJob } from '../core/queue/waiting-jobs.ts';
 import type { Clock } from '../../../common/base/clock.ts';
-import type { Handle, LoadMessage } from '../../../common/model/load-message.ts';
+import type { Handle, LoadMessage } from '../../../common/model/member/load-message.ts';
 
 /** Implemented by the PlumpOS balancer, the MOSIX rule and the liar. */
 export interface MemberAgent extends Disposable {

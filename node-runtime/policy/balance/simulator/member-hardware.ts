@@ -1,6 +1,6 @@
 // Converts the hardware in a scenario file into what such a member would measure and announce.
-import { coreLayout, type CoreKind, measuredSpeed, REFERENCE } from '../core/calibration.ts';
-import { type CoreRates, type Rates, STANDARD_SPEED } from '../../../common/model/speed.ts';
+import { coreLayout, type CoreKind, measuredSpeed, REFERENCE } from '../core/speed/calibration.ts';
+import { type CoreRates, type Rates, STANDARD_SPEED } from '../../../common/model/cpu/speed.ts';
 import type { MemberGroup } from './scenario.ts';
 
 export interface Hardware {

@@ -1,12 +1,12 @@
 // The MOSIX balancing rule, simulated for comparison with the PlumpOS balancer.
 import type { BalanceSettings } from '../core/settings.ts';
 import { BALANCE } from '../core/settings.ts';
-import { chooseJobs } from '../core/job-choice.ts';
-import { LoadMeter } from '../core/load-meter.ts';
-import { LoadView } from '../core/load-view.ts';
-import { capacity } from '../core/slowness.ts';
-import { ENTRY_FIELDS, FIELD, FLAG, type Handle, type LoadMessage } from '../../../common/model/load-message.ts';
-import type { NewJob, StartPlace } from '../core/starter.ts';
+import { chooseJobs } from '../core/offload/job-choice.ts';
+import { LoadMeter } from '../core/load/load-meter.ts';
+import { LoadView } from '../core/load/load-view.ts';
+import { capacity } from '../core/load/slowness.ts';
+import { ENTRY_FIELDS, FIELD, FLAG, type Handle, type LoadMessage } from '../../../common/model/member/load-message.ts';
+import type { NewJob, StartPlace } from '../core/queue/starter.ts';
 import type { AgentDeps, MemberAgent } from './member-agent.ts';
 
 /** A process counts as 130 % at a target (Kerrighed's `stab_factor`). */

@@ -1,5 +1,5 @@
 // The input of a simulation: members, jobs, failures and network conditions.
-import type { CoreLayout } from '../../../common/model/speed.ts';
+import type { CoreLayout } from '../../../common/model/cpu/speed.ts';
 
 /** A group of identical members. */
 export interface MemberGroup {

@@ -1,6 +1,6 @@
 // Models the CPUs of a simulated member.
-import { type CoreLayout, STANDARD_SPEED } from '../../../common/model/speed.ts';
-import { type Cpus, meanSpeed } from '../core/cpu-tiers.ts';
+import { type CoreLayout, STANDARD_SPEED } from '../../../common/model/cpu/speed.ts';
+import { type Cpus, meanSpeed } from '../core/load/cpu-tiers.ts';
 import type { SimJob } from './sim-job.ts';
 
 /**

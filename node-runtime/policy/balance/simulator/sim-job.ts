@@ -1,6 +1,6 @@
 // The state of a job in a simulation.
-import type { JobFacts } from '../core/job-choice.ts';
-import type { Handle } from '../../../common/model/load-message.ts';
+import type { JobFacts } from '../core/offload/job-choice.ts';
+import type { Handle } from '../../../common/model/member/load-message.ts';
 
 /** A job without hints or a terminal. Only the demo of `plumpos web` pins a job or gives it a mask. */
 export class SimJob implements JobFacts {

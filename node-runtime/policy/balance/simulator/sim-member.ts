@@ -1,11 +1,11 @@
 // A member in a simulation.
 import { VERSIONS_PER_SECOND } from '../core/balance-context.ts';
 import type { BalanceHost } from '../core/balance-host.ts';
-import type { JobFacts } from '../core/job-choice.ts';
-import type { MoveCost } from '../core/move-cost.ts';
-import { Throttling } from '../core/throttling.ts';
-import type { CoreLayout } from '../../../common/model/speed.ts';
-import type { Handle, LoadMessage } from '../../../common/model/load-message.ts';
+import type { JobFacts } from '../core/offload/job-choice.ts';
+import type { MoveCost } from '../core/offload/move-cost.ts';
+import { Throttling } from '../core/speed/throttling.ts';
+import type { CoreLayout } from '../../../common/model/cpu/speed.ts';
+import type { Handle, LoadMessage } from '../../../common/model/member/load-message.ts';
 import type { MakeAgent, MemberAgent } from './member-agent.ts';
 import type { MemberGroup } from './scenario.ts';
 import { SimCpu } from './sim-cpu.ts';

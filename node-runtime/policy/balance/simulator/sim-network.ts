@@ -1,5 +1,5 @@
 // The network of a simulation.
-import { type Handle, type LoadMessage, messageBytes } from '../../../common/model/load-message.ts';
+import { type Handle, type LoadMessage, messageBytes } from '../../../common/model/member/load-message.ts';
 import type { VirtualClock } from './virtual-clock.ts';
 
 /** The window over which the peak traffic of a member is measured. */

@@ -1,8 +1,8 @@
 // The simulator's main loop: starts jobs, carries out migrations and applies the events of a scenario.
 import { STARVATION, wasStarved } from '../../../jobs/job/core/fair-share.ts';
 import { seededRandom } from '../../../common/base/seeded-random.ts';
-import type { Handle } from '../../../common/model/load-message.ts';
-import type { StartPlace } from '../core/starter.ts';
+import type { Handle } from '../../../common/model/member/load-message.ts';
+import type { StartPlace } from '../core/queue/starter.ts';
 import { liarAgent } from './liar-agent.ts';
 import { POLL_INTERVAL_MS, Measures } from './measures.ts';
 import type { MakeAgent } from './member-agent.ts';

@@ -11,9 +11,9 @@ import {
   LOAD_DATAGRAM_BYTES,
   type LoadMessage,
   MAX_ENTRIES,
-} from '../../../common/model/load-message.ts';
-import { PROTOCOL } from '../../../common/model/member.ts';
-import { MAX_CORE_PERCENT } from '../../../common/model/speed.ts';
+} from '../../../common/model/member/load-message.ts';
+import { PROTOCOL } from '../../../common/model/member/member.ts';
+import { MAX_CORE_PERCENT } from '../../../common/model/cpu/speed.ts';
 
 /**
  * The layout, with big-endian numbers:

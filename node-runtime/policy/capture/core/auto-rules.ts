@@ -1,6 +1,6 @@
 // Decides which ordinary processes the balancer may capture, and where one would run faster.
 import { BALANCE } from '../../balance/core/settings.ts';
-import { betterOff, type CpuDemand, lastSlowness } from '../../balance/core/slowness.ts';
+import { betterOff, type CpuDemand, lastSlowness } from '../../balance/core/load/slowness.ts';
 import { type DescriptorPlan, outsiderOf } from './descriptors.ts';
 import { OPEN } from './process.ts';
 import type { Surroundings } from './surroundings.ts';

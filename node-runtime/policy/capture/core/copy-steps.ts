@@ -1,7 +1,7 @@
 // Plans the steps that turn a job's placeholder into a copy of a frozen process tree. The copy itself opens every
 // file, with the user's rights and inside the job, so that no path is ever followed as root.
 import { jobLimits } from '../../../jobs/job/core/job-limits.ts';
-import type { Mapping } from '../../../common/model/mapping.ts';
+import type { Mapping } from '../../../common/model/job/mapping.ts';
 import { DescriptorSteps } from './descriptor-steps.ts';
 import type { DescriptorPlan } from './descriptors.ts';
 import { KERNEL_MAPPING } from './eligibility.ts';

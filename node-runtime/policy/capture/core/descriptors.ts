@@ -1,6 +1,6 @@
 // Decides what each descriptor of a captured process becomes in the job.
 import { walkReason } from '../../../jobs/job/core/directory-walk.ts';
-import { MAX_EXTRAS } from '../../../common/model/job-spec.ts';
+import { MAX_EXTRAS } from '../../../common/model/job/job-spec.ts';
 import { directoryOf } from './copied-files.ts';
 import { type PlacedFile, placeFiles } from './file-steps.ts';
 import { kernelObjectReason } from './kernel-objects.ts';

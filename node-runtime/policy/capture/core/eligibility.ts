@@ -1,7 +1,7 @@
 // Decides whether the state of a process tree can be copied into a job, and words the reasons if not.
 import { walReasons } from '../../../jobs/host/core/eligibility.ts';
 import { closingWalkReason } from '../../../jobs/job/core/directory-walk.ts';
-import type { Mapping } from '../../../common/model/mapping.ts';
+import type { Mapping } from '../../../common/model/job/mapping.ts';
 import type { DescriptorPlan } from './descriptors.ts';
 import type { ProcessFacts, ProcessTree } from './process.ts';
 import { copiedFileOf, fileReason, pathReason, type Surroundings } from './surroundings.ts';

@@ -1,5 +1,5 @@
 // Plans the steps that create the copies of deleted files and shared memory.
-import type { Mapping } from '../../../common/model/mapping.ts';
+import type { Mapping } from '../../../common/model/job/mapping.ts';
 import { type CopiedFile, directoryOf, isWritten, SHARED_MEMORY } from './copied-files.ts';
 import { DELETED, type Descriptor, OPEN, type ProcessTree, writesThrough } from './process.ts';
 import { callsOf, deputyCall, later, littleEndian, type Step, step } from './step.ts';

@@ -67,7 +67,7 @@ export function controlsTerminal(process: ProcessFacts, terminal: TerminalState)
   return !isLineMode && process.foreground === process.group && !feedsPipeline(process);
 }
 
-/** Gives the job's terminal the settings that `plumpos run` would (jobs/home/native/plumpos/local.c). */
+/** Gives the job's terminal the settings that `plumpos run` would (jobs/home/native/plumpos/io/local.c). */
 function terminalText(process: ProcessFacts, terminal: TerminalState): string {
   const flags = flagsOf(terminal);
   const change = (index: number, set: number, clear = 0) => void (flags[index] = ((flags[index] ?? 0) | set) & ~clear);

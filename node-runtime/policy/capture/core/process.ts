@@ -1,7 +1,7 @@
 // What /proc shows about an ordinary process. Paths and arguments are byte strings (latin1).
 import type { ProcessStat } from '../../../common/base/process-stat.ts';
-import type { JobSpec, JobUser } from '../../../common/model/job-spec.ts';
-import type { Mapping } from '../../../common/model/mapping.ts';
+import type { JobSpec, JobUser } from '../../../common/model/job/job-spec.ts';
+import type { Mapping } from '../../../common/model/job/mapping.ts';
 import { fieldOf } from './confinement.ts';
 
 /** One process of this boot. A pid alone may be reused. */

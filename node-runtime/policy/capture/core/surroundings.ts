@@ -1,7 +1,7 @@
 // What a capture needs to know about the machine around a process tree, and the rule for the paths that it uses.
 import { touchedMounts } from '../../../jobs/job/core/home-mounts.ts';
-import type { UnfollowedMount } from '../../../common/model/guest-ops.ts';
-import type { Mapping } from '../../../common/model/mapping.ts';
+import type { UnfollowedMount } from '../../../common/model/job/guest-ops.ts';
+import type { Mapping } from '../../../common/model/job/mapping.ts';
 import { type CopiedFile, copyReason, keyOf } from './copied-files.ts';
 import { DELETED, type Descriptor, type ProcessTree } from './process.ts';
 

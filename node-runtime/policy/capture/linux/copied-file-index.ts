@@ -1,6 +1,6 @@
 // Recognises a tree's deleted files and shared memory among the descriptors and mappings of other processes.
-import { readText } from '../../../system/linux/read-text.ts';
-import { inodeOf, isSharedWritable, type Mapping } from '../../../common/model/mapping.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
+import { inodeOf, isSharedWritable, type Mapping } from '../../../common/model/job/mapping.ts';
 import { fieldOf } from '../core/confinement.ts';
 import { type CopiedFile, isWritten, needsCopy } from '../core/copied-files.ts';
 import { MEMORY_FILE, OPEN } from '../core/process.ts';

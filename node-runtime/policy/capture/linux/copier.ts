@@ -4,7 +4,7 @@ import type { Readable, Writable } from 'node:stream';
 import { textOf } from '../../../common/base/byte-text.ts';
 import { withoutControls } from '../../../common/base/controls.ts';
 import { PlumpError } from '../../../common/base/errors.ts';
-import { CAPTURE } from '../../../system/linux/native-program.ts';
+import { CAPTURE } from '../../../system/linux/process/native-program.ts';
 import { type Step, step } from '../core/step.ts';
 
 /** The process has state that cannot be copied, and that /proc does not show. */

@@ -1,8 +1,8 @@
 // Finds the ties to other processes that have neither a descriptor nor a mapping.
-import { sharedTable } from '../../../system/linux/borrowed-descriptors.ts';
-import { readBlockedCalls } from '../../../system/linux/blocked-calls.ts';
-import { readText } from '../../../system/linux/read-text.ts';
-import { inodeOf } from '../../../common/model/mapping.ts';
+import { sharedTable } from '../../../system/linux/process/borrowed-descriptors.ts';
+import { readBlockedCalls } from '../../../system/linux/process/blocked-calls.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
+import { inodeOf } from '../../../common/model/job/mapping.ts';
 import { descriptorsOf, type ProcessTree } from '../core/process.ts';
 import { ageMsOf, numbersIn } from './read-stat.ts';
 

@@ -1,10 +1,10 @@
 // Finds and pauses the processes that could take a tree's locks in the moment in which they pass to the copies.
 import path from 'node:path';
 import { PlumpError } from '../../../common/base/errors.ts';
-import { readStat } from '../../../system/linux/process-state.ts';
-import { readText } from '../../../system/linux/read-text.ts';
-import { readDescriptors } from '../../../system/linux/task-facts.ts';
-import { isSameInode } from '../../../common/model/job-spec.ts';
+import { readStat } from '../../../system/linux/process/process-state.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
+import { readDescriptors } from '../../../system/linux/process/task-facts.ts';
+import { isSameInode } from '../../../common/model/job/job-spec.ts';
 import { fieldOf } from '../core/confinement.ts';
 import type { Lock } from '../core/locks.ts';
 import { type Descriptor, objectOf, OPEN } from '../core/process.ts';

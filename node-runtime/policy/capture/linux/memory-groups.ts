@@ -1,6 +1,6 @@
 // Finds the processes that share memory or semaphores, and can therefore migrate only together.
 import type { ProcessStat } from '../../../common/base/process-stat.ts';
-import { readMappings } from '../../../system/linux/mappings.ts';
+import { readMappings } from '../../../system/linux/process/mappings.ts';
 import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 import { MEMORY_FILE } from '../core/process.ts';
 import { readDescendants } from './read-process.ts';

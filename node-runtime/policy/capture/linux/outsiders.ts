@@ -1,11 +1,11 @@
 // Finds the processes outside a tree that share its pipes, its sockets, its open files or its mapped files.
 import path from 'node:path';
 import { setImmediate as yieldToOthers } from 'node:timers/promises';
-import { isSameDescription } from '../../../system/linux/borrowed-descriptors.ts';
-import { readMappings } from '../../../system/linux/mappings.ts';
-import { readStat } from '../../../system/linux/process-state.ts';
-import { readDescriptors } from '../../../system/linux/task-facts.ts';
-import { isSharedWritable } from '../../../common/model/mapping.ts';
+import { isSameDescription } from '../../../system/linux/process/borrowed-descriptors.ts';
+import { readMappings } from '../../../system/linux/process/mappings.ts';
+import { readStat } from '../../../system/linux/process/process-state.ts';
+import { readDescriptors } from '../../../system/linux/process/task-facts.ts';
+import { isSharedWritable } from '../../../common/model/job/mapping.ts';
 import { type CopiedFile, keyOf } from '../core/copied-files.ts';
 import { hasBothEnds } from '../core/descriptors.ts';
 import { locksOf } from '../core/locks.ts';

@@ -1,8 +1,8 @@
 // Reads from /proc what kind of program a process runs.
 import path from 'node:path';
 import type { ProcessStat } from '../../../common/base/process-stat.ts';
-import { readMappings } from '../../../system/linux/mappings.ts';
-import { readText } from '../../../system/linux/read-text.ts';
+import { readMappings } from '../../../system/linux/process/mappings.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
 import type { ProgramTraits } from '../core/auto-rules.ts';
 import { maskOf } from '../core/confinement.ts';
 import { DELETED } from '../core/process.ts';

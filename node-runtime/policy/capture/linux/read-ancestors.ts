@@ -1,7 +1,7 @@
 // Finds out which ancestors of a process only wait for it.
 import type { ProcessStat } from '../../../common/base/process-stat.ts';
-import { readBlockedCalls } from '../../../system/linux/blocked-calls.ts';
-import { readText } from '../../../system/linux/read-text.ts';
+import { readBlockedCalls } from '../../../system/linux/process/blocked-calls.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
 import type { Outsider } from '../core/surroundings.ts';
 import { lineageOf } from './read-stat.ts';
 

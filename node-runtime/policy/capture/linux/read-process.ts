@@ -2,9 +2,9 @@
 import { readlinkSync } from 'node:fs';
 import type { ProcessStat } from '../../../common/base/process-stat.ts';
 import { parseLimits } from '../../../jobs/job/linux/process-limits.ts';
-import { readMappings } from '../../../system/linux/mappings.ts';
-import { readStat } from '../../../system/linux/process-state.ts';
-import { readText } from '../../../system/linux/read-text.ts';
+import { readMappings } from '../../../system/linux/process/mappings.ts';
+import { readStat } from '../../../system/linux/process/process-state.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
 import { type Confinement, fieldOf, maskOf } from '../core/confinement.ts';
 import type { ProcessFacts } from '../core/process.ts';
 import { parseTimers } from '../core/timers.ts';

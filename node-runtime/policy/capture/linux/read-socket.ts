@@ -2,9 +2,9 @@
 import { dlopen } from 'node:ffi';
 import path from 'node:path';
 import { listUnixSockets } from '../../../jobs/host/linux/unix-peers.ts';
-import { type Held, withDuplicate } from '../../../system/linux/borrowed-descriptors.ts';
-import { AF_UNIX, SO, SOCK_STREAM, socketOption, SOL_SOCKET } from '../../../system/linux/socket-option.ts';
-import { linkOf } from '../../../common/model/mapping.ts';
+import { type Held, withDuplicate } from '../../../system/linux/process/borrowed-descriptors.ts';
+import { AF_UNIX, SO, SOCK_STREAM, socketOption, SOL_SOCKET } from '../../../system/linux/net/socket-option.ts';
+import { linkOf } from '../../../common/model/job/mapping.ts';
 import { fieldOf } from '../core/confinement.ts';
 import { descriptorsOf, type ProcessTree, type SocketFacts } from '../core/process.ts';
 import { addressesOf, ANY_CALL } from '../core/sockets.ts';

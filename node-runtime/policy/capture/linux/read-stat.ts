@@ -2,8 +2,8 @@
 import { readdirSync, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { type ProcessStat, TICK_MS } from '../../../common/base/process-stat.ts';
-import { readStat } from '../../../system/linux/process-state.ts';
-import { readText } from '../../../system/linux/read-text.ts';
+import { readStat } from '../../../system/linux/process/process-state.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
 import { fieldOf } from '../core/confinement.ts';
 import type { ProcessId } from '../core/process.ts';
 

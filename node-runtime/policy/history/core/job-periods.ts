@@ -1,7 +1,7 @@
 // Turns successive lists of jobs into the periods that each job spent on each host.
 import { textOf } from '../../../common/base/byte-text.ts';
 import type { HistoryJob } from '../../../common/model/history.ts';
-import type { JobView } from '../../../common/model/job.ts';
+import type { JobView } from '../../../common/model/job/job.ts';
 
 export type JobPeriod = { -readonly [K in Exclude<keyof HistoryJob, 'row'>]: HistoryJob[K] };
 

@@ -1,5 +1,5 @@
 // Decides how much memory the jobs on a member may take, and which guest is to blame when it runs short.
-import { hostReserveMB } from '../../../common/model/memory-reserve.ts';
+import { hostReserveMB } from '../../../common/model/member/memory-reserve.ts';
 
 const MB = 2 ** 20;
 /** The kernel lets a cgroup exceed memory.high by a few percent before it stops it, so the headroom grows with the RAM. */

@@ -1,6 +1,6 @@
 // Decides whether a member's role lets it have guests now.
 import { durationText } from '../../../common/base/duration.ts';
-import type { Role } from '../../../common/model/roles.ts';
+import type { Role } from '../../../common/model/member/roles.ts';
 
 export interface RoleSettings {
   readonly role: Role;

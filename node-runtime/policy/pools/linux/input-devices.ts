@@ -1,7 +1,7 @@
 // Tells whether a keyboard or mouse was used. It looks only at the types of events, never at which key was pressed.
 import { closeSync, constants, openSync, readdirSync, readSync } from 'node:fs';
 import { POINTER_BYTES } from '../../../system/linux/pointers.ts';
-import { readText } from '../../../system/linux/read-text.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
 
 /** Event types of linux/input-event-codes.h. */
 const [EV_KEY, EV_REL, EV_ABS, EV_REP] = [0x01, 0x02, 0x03, 0x14];

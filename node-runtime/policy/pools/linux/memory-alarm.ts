@@ -1,7 +1,7 @@
 // The memory.high of the jobs' parent cgroup, and the kernel's notifications about it.
 import { writeFileSync } from 'node:fs';
 import { watchCgroup } from '../../../jobs/host/linux/cgroup-events.ts';
-import { readCgroupMemory } from '../../../system/linux/cgroup-memory.ts';
+import { readCgroupMemory } from '../../../system/linux/process/cgroup-memory.ts';
 import type { MemoryAlarm } from '../core/memory-guard.ts';
 
 /** Sets the size above which the kernel slows down the tasks below this cgroup, or lifts it. */

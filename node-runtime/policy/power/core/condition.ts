@@ -3,8 +3,8 @@ import type { Clock } from '../../../common/base/clock.ts';
 import { messageOf } from '../../../common/base/errors.ts';
 import { Listeners } from '../../../common/base/listeners.ts';
 import { pollAfter } from '../../../common/base/paced-polls.ts';
-import type { MemberEntry } from '../../../common/model/member.ts';
-import type { Check, Status } from '../../../common/model/status.ts';
+import type { MemberEntry } from '../../../common/model/member/member.ts';
+import type { Check, Status } from '../../../common/model/member/status.ts';
 
 /** The batteries of a machine that runs on them. */
 export interface Battery {

@@ -1,7 +1,12 @@
 // The list of nodes that a head remembers, so that it can wake them.
 import { PlumpError } from '../../../common/base/errors.ts';
-import { isLiving, type NodeView } from '../../../common/model/member.ts';
-import { type KnownNode, MAX_KNOWN_NODES, type WakeRequest, type WakeTarget } from '../../../common/model/power.ts';
+import { isLiving, type NodeView } from '../../../common/model/member/member.ts';
+import {
+  type KnownNode,
+  MAX_KNOWN_NODES,
+  type WakeRequest,
+  type WakeTarget,
+} from '../../../common/model/member/power.ts';
 
 const MAC = /^[\da-f]{2}(:[\da-f]{2}){5}$/;
 

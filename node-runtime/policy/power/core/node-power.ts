@@ -3,10 +3,10 @@ import { textOf } from '../../../common/base/byte-text.ts';
 import type { Clock } from '../../../common/base/clock.ts';
 import { messageOf, PlumpError } from '../../../common/base/errors.ts';
 import { pollUntil } from '../../../common/base/poll-until.ts';
-import type { GuestRef, GuestView } from '../../../common/model/guest.ts';
-import type { SweepReport } from '../../../common/model/job.ts';
-import { isLiving, type NodeView } from '../../../common/model/member.ts';
-import type { PowerAction, PowerOps, Risk, SwitchReport } from '../../../common/model/power.ts';
+import type { GuestRef, GuestView } from '../../../common/model/job/guest.ts';
+import type { SweepReport } from '../../../common/model/job/job.ts';
+import { isLiving, type NodeView } from '../../../common/model/member/member.ts';
+import type { PowerAction, PowerOps, Risk, SwitchReport } from '../../../common/model/member/power.ts';
 
 /** What would be gone with this node's RAM, apart from its guests. */
 export interface Belongings {

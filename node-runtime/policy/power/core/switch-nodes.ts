@@ -1,8 +1,8 @@
 // Carries out `plumpos off` and `plumpos reboot` on several nodes.
 import { messageOf } from '../../../common/base/errors.ts';
-import { findNode } from '../../../common/model/find-node.ts';
-import { isLiving, type NodeView } from '../../../common/model/member.ts';
-import type { PowerAction, PowerOps, PowerRequest, PowerResult, Risk } from '../../../common/model/power.ts';
+import { findNode } from '../../../common/model/member/find-node.ts';
+import { isLiving, type NodeView } from '../../../common/model/member/member.ts';
+import type { PowerAction, PowerOps, PowerRequest, PowerResult, Risk } from '../../../common/model/member/power.ts';
 
 export interface SwitchDeps {
   readonly members: readonly NodeView[];

@@ -1,7 +1,7 @@
 // Reads the charge of a machine that runs on its battery.
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
-import { readText } from '../../../system/linux/read-text.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
 import { isOnBattery } from '../../../system/linux/stay-awake.ts';
 import type { Battery } from '../core/condition.ts';
 

@@ -2,10 +2,10 @@
 import { constants, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { type Clock, sleep } from '../../../common/base/clock.ts';
-import { isWiredNic, readLinks } from '../../../system/linux/links.ts';
-import { readText } from '../../../system/linux/read-text.ts';
+import { isWiredNic, readLinks } from '../../../system/linux/net/links.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
 import { PATHS } from '../../../common/model/paths.ts';
-import type { Risk } from '../../../common/model/power.ts';
+import type { Risk } from '../../../common/model/member/power.ts';
 import { wakesOnLan } from '../../../network/nic/linux/ethtool.ts';
 
 /** The drives on which the initrd looks for its medium. */

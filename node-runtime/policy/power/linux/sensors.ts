@@ -1,7 +1,7 @@
 // Reads the temperatures of the CPU and of ACPI's thermal zones.
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
-import { readText } from '../../../system/linux/read-text.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
 import type { Sensor } from '../core/condition.ts';
 
 const CPU_DRIVERS = ['coretemp', 'k10temp', 'k8temp', 'zenpower', 'via_cputemp'];

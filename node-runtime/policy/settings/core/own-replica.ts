@@ -1,5 +1,5 @@
 // Versions this member's own settings, and merges them with a replica after a reboot.
-import type { SettingsReplica } from '../../../common/model/settings-replica.ts';
+import type { SettingsReplica } from '../../../common/model/member/settings-replica.ts';
 
 /** The version of this member's settings and the boot in which it was made. */
 export interface OwnState {

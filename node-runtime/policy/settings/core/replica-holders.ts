@@ -1,6 +1,6 @@
 // Chooses the members that store the settings of a diskless node.
 import { createHash } from 'node:crypto';
-import type { NodeView } from '../../../common/model/member.ts';
+import type { NodeView } from '../../../common/model/member/member.ts';
 
 /** The maximum number of heads, and of nodes, that hold a replica. In a smaller cluster all members hold one. */
 const MAX_HOLDERS_PER_KIND = 8;

@@ -1,6 +1,6 @@
 // Stores the settings replicas that this member holds for other machines.
 import { PlumpError } from '../../../common/base/errors.ts';
-import type { SettingsReplica } from '../../../common/model/settings-replica.ts';
+import type { SettingsReplica } from '../../../common/model/member/settings-replica.ts';
 
 /** The maximum number of replicas. Beyond it, the least recently updated one is dropped. */
 export const MAX_REPLICAS = 4096;

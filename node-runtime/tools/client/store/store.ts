@@ -4,7 +4,7 @@ import path from 'node:path';
 import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite';
 import { messageOf, PlumpError } from '../../../common/base/errors.ts';
 import { PATHS } from '../../../common/model/paths.ts';
-import { BUSY_MARKER } from '../../../common/model/submission.ts';
+import { BUSY_MARKER } from '../../../common/model/job/submission.ts';
 import { agentClient, isInsideJob } from '../agent-client.ts';
 
 /** The version of the schema, stored as SQLite's user_version. */

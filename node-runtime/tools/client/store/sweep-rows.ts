@@ -1,7 +1,7 @@
 // Reads the detached sweeps of a store.
 import path from 'node:path';
 import { PlumpError } from '../../../common/base/errors.ts';
-import type { SweepView } from '../../../common/model/submission.ts';
+import type { SweepView } from '../../../common/model/job/submission.ts';
 import { Store } from './store.ts';
 
 /** The files of a sweep that take the batch's stdout and stderr. */

@@ -1,6 +1,6 @@
 // The options of `plumpos batch`. Those that GNU parallel has keep its names.
 import type { OptionTable, Values } from '../../../common/cli/options.ts';
-import { CPU_LEVELS } from '../../../common/model/architecture.ts';
+import { CPU_LEVELS } from '../../../common/model/cpu/architecture.ts';
 
 export const BATCH_OPTIONS = {
   'arg-file': { type: 'list', short: 'a', value: 'FILE', help: 'read a list of arguments from this file' },

@@ -1,5 +1,5 @@
-// Decodes what a deputy tells its batch beside its exit status. jobs/home/native/plumpos/batch-report.c writes the lines.
-import type { JobTotals } from '../../../common/model/job.ts';
+// Decodes what a deputy tells its batch beside its exit status. jobs/home/native/plumpos/deputy/batch-report.c writes the lines.
+import type { JobTotals } from '../../../common/model/job/job.ts';
 
 export interface DeputyReport {
   /** The program has started, or could not be executed. */

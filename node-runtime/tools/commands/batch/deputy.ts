@@ -3,7 +3,7 @@ import { closeSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type BackoffPolicy, nextBackoffMs } from '../../../common/base/backoff.ts';
-import { posixSpawn, reap, socketPair, type WaitStatus } from '../../../system/linux/posix-spawn.ts';
+import { posixSpawn, reap, socketPair, type WaitStatus } from '../../../system/linux/process/posix-spawn.ts';
 import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 import { decodeReport, type DeputyReport } from './deputy-report.ts';
 import type { JobExit } from './job-log.ts';

@@ -2,8 +2,8 @@
 import { accessSync, constants, statSync } from 'node:fs';
 import { textOf } from '../../../common/base/byte-text.ts';
 import { messageOf, PlumpError } from '../../../common/base/errors.ts';
-import { mountsAtLastChange } from '../../../system/linux/mount-table.ts';
-import { runCommand } from '../../../system/linux/run-command.ts';
+import { mountsAtLastChange } from '../../../system/linux/files/mount-table.ts';
+import { runCommand } from '../../../system/linux/process/run-command.ts';
 
 /** A file on a network file system has reached its server when it is closed. */
 const DISK_TYPE = /^(?:ext[234]|xfs|btrfs|bcachefs|f2fs|jfs|reiserfs|zfs|vfat|exfat|ntfs3|fuseblk)$/;

@@ -4,14 +4,14 @@ import type { Readable } from 'node:stream';
 import { bytesOf } from '../../../common/base/byte-text.ts';
 import { PlumpError } from '../../../common/base/errors.ts';
 import type { Io } from '../../../common/cli/verb.ts';
-import { ArgumentLists, type ListSource, splitCommandLine } from './argument-lists.ts';
+import { ArgumentLists, type ListSource, splitCommandLine } from './input/argument-lists.ts';
 import type { BatchOptions } from './batch-options.ts';
-import { CommandTemplate } from './command-template.ts';
+import { CommandTemplate } from './shell/command-template.ts';
 import { hasFailed, type JobLog } from './job-log.ts';
-import { ListJobs } from './job-source.ts';
+import { ListJobs } from './input/job-source.ts';
 import { type OptionValues, readOptionValues } from './option-values.ts';
 import type { Job, Plan } from './pending-jobs.ts';
-import { PipeBlocks } from './pipe-blocks.ts';
+import { PipeBlocks } from './input/pipe-blocks.ts';
 import { fittingJobs, type Place } from './place.ts';
 
 export type Settings = Omit<BatchOptions, keyof OptionValues> & OptionValues;

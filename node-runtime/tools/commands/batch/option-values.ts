@@ -1,6 +1,6 @@
 // Reads the values of a batch's options, and rejects once what would otherwise make every single job fail.
 import { PlumpError } from '../../../common/base/errors.ts';
-import { type Cores, MAX_CORES, MAX_JOBS_PER_HOME } from '../../../common/model/job-spec.ts';
+import { type Cores, MAX_CORES, MAX_JOBS_PER_HOME } from '../../../common/model/job/job-spec.ts';
 import type { BatchOptions } from './batch-options.ts';
 import { type HaltRule, parseHalt } from './halt.ts';
 

@@ -1,9 +1,9 @@
 // Numbers the jobs of a batch, and leaves out those that the job log has.
 import { garbageCollector } from './collect-garbage.ts';
-import type { CommandTemplate } from './command-template.ts';
+import type { CommandTemplate } from './shell/command-template.ts';
 import type { JobExit } from './job-log.ts';
-import type { JobData, JobSource } from './job-source.ts';
-import type { JobInput } from './placeholders.ts';
+import type { JobData, JobSource } from './input/job-source.ts';
+import type { JobInput } from './shell/placeholders.ts';
 
 const ROWS_PER_COLLECTION = 2000;
 

@@ -4,10 +4,10 @@ import { PlumpError } from '../../../common/base/errors.ts';
 import { agentClient, isInsideJob, makeOuter } from '../../client/agent-client.ts';
 import { retryWhileAgentRestarts } from '../../client/agent-restarts.ts';
 import type { JobsClient } from '../../client/jobs-client.ts';
-import { findNode } from '../../../common/model/find-node.ts';
-import type { JobView } from '../../../common/model/job.ts';
-import type { Cores } from '../../../common/model/job-spec.ts';
-import { isLiving, type NodeView } from '../../../common/model/member.ts';
+import { findNode } from '../../../common/model/member/find-node.ts';
+import type { JobView } from '../../../common/model/job/job.ts';
+import type { Cores } from '../../../common/model/job/job-spec.ts';
+import { isLiving, type NodeView } from '../../../common/model/member/member.ts';
 
 export interface Place {
   /** Undefined for processes of the job that contains the batch. */

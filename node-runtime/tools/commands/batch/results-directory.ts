@@ -14,7 +14,7 @@ import {
 import { textOf } from '../../../common/base/byte-text.ts';
 import { withoutControls } from '../../../common/base/controls.ts';
 import { messageOf, PlumpError } from '../../../common/base/errors.ts';
-import type { JobData } from './job-source.ts';
+import type { JobData } from './input/job-source.ts';
 import { Spool } from './spool.ts';
 
 const { O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = constants;

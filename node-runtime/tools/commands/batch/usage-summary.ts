@@ -1,5 +1,5 @@
 // The median and the maximum of what the jobs of a batch have used.
-import type { JobTotals } from '../../../common/model/job.ts';
+import type { JobTotals } from '../../../common/model/job/job.ts';
 
 /** Values within this factor share a bucket, so that memory stays bounded however many jobs there are. */
 const BUCKET_FACTOR = 1.005;

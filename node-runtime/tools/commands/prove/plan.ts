@@ -1,6 +1,6 @@
 // Plans how many loops `plumpos prove` runs, and on which members.
 import { PlumpError } from '../../../common/base/errors.ts';
-import type { PlaceView } from '../../../common/model/job.ts';
+import type { PlaceView } from '../../../common/model/job/job.ts';
 import { leftOutText, testMembers, type TestRow } from '../test-members.ts';
 
 /** A member that can run loops. */

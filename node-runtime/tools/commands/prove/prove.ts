@@ -2,7 +2,7 @@
 import { messageOf, PlumpError } from '../../../common/base/errors.ts';
 import type { Io } from '../../../common/cli/verb.ts';
 import type { AgentClient } from '../../client/agent-client.ts';
-import { decodeAutoView } from '../../../common/model/process.ts';
+import { decodeAutoView } from '../../../common/model/job/process.ts';
 import { runAs } from '../spawn-as.ts';
 import type { RunAs } from '../who-runs.ts';
 import { runExperiment } from './experiment.ts';

@@ -17,9 +17,9 @@ import { messageOf, PlumpError } from '../../../common/base/errors.ts';
 import { writeError } from '../../../common/base/write-error.ts';
 import type { Io } from '../../../common/cli/verb.ts';
 import type { AgentClient } from '../../client/agent-client.ts';
-import { readText } from '../../../system/linux/read-text.ts';
-import { runCommand } from '../../../system/linux/run-command.ts';
-import { PROTOCOL } from '../../../common/model/member.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
+import { runCommand } from '../../../system/linux/process/run-command.ts';
+import { PROTOCOL } from '../../../common/model/member/member.ts';
 import { PATHS } from '../../../common/model/paths.ts';
 import { eventEntry, logEntry, memberEntries, settingsEntry, statusEntry } from './report-fields.ts';
 

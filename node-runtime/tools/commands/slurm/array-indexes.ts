@@ -1,5 +1,5 @@
 // Reads and prints the indexes of a job array, such as `0,6,16-32:4%2`.
-import { MAX_ARRAY_JOBS } from '../../../common/model/submission.ts';
+import { MAX_ARRAY_JOBS } from '../../../common/model/job/submission.ts';
 import { usage } from './getopt.ts';
 
 /** Slurm's own maximum. */

@@ -1,7 +1,7 @@
 // Reads the CPUs, memory and time that the options of sbatch ask for.
-import { isLiving, type NodeView } from '../../../common/model/member.ts';
-import { findNode } from '../../../common/model/find-node.ts';
-import { signalNumber } from '../signal-word.ts';
+import { isLiving, type NodeView } from '../../../common/model/member/member.ts';
+import { findNode } from '../../../common/model/member/find-node.ts';
+import { signalNumber } from '../jobs/signal-word.ts';
 import { listOf, usage } from './getopt.ts';
 import { GPU_OPTIONS, type SbatchOptions } from './sbatch-options.ts';
 import type { JobLaunch } from './tasks.ts';

@@ -4,7 +4,7 @@ import { EXIT, messageOf, PlumpError } from '../../../common/base/errors.ts';
 import { VERSION } from '../../../common/base/version.ts';
 import { optionLines } from '../../../common/cli/help.ts';
 import { processIo } from '../../../common/cli/process-io.ts';
-import type { SLURM_COMMANDS } from '../../../common/model/submission.ts';
+import type { SLURM_COMMANDS } from '../../../common/model/job/submission.ts';
 import { getopt } from './getopt.ts';
 import { sacct } from './sacct.ts';
 import { sbatch } from './sbatch.ts';

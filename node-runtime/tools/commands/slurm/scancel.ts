@@ -3,7 +3,7 @@ import os from 'node:os';
 import { EXIT } from '../../../common/base/errors.ts';
 import { agentClient } from '../../client/agent-client.ts';
 import { Store } from '../../client/store/store.ts';
-import { signalNumber } from '../signal-word.ts';
+import { signalNumber } from '../jobs/signal-word.ts';
 import { listOf, usage } from './getopt.ts';
 import { defineSlurmCommand } from './slurm-command.ts';
 import { idsOf, taskFilter, tasksOfId, tasksOfIds } from './task-filter.ts';

@@ -2,7 +2,7 @@
 import { accessSync, constants, statSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf, PlumpError } from '../../../common/base/errors.ts';
-import { replaceFile } from '../../../system/linux/replace-file.ts';
+import { replaceFile } from '../../../system/linux/files/replace-file.ts';
 import { tableText } from '../../../common/terminal/table.ts';
 import { reportHtml, verdictOf } from './report.ts';
 import type { StressResult } from './result.ts';

@@ -1,8 +1,8 @@
 // Plans which members take part in `plumpos stress`, and how many jobs each one runs.
 import { PlumpError } from '../../../common/base/errors.ts';
-import { is32Bit } from '../../../common/model/architecture.ts';
-import type { PlaceView } from '../../../common/model/job.ts';
-import type { NodeView } from '../../../common/model/member.ts';
+import { is32Bit } from '../../../common/model/cpu/architecture.ts';
+import type { PlaceView } from '../../../common/model/job/job.ts';
+import type { NodeView } from '../../../common/model/member/member.ts';
 import { testMembers } from '../test-members.ts';
 
 /** A member that takes part. */

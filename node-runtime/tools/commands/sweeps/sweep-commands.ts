@@ -8,7 +8,7 @@ import { pollUntil } from '../../../common/base/poll-until.ts';
 import type { Io } from '../../../common/cli/verb.ts';
 import { Store } from '../../client/store/store.ts';
 import { listSweeps, type SweepRow, sweepDirectory, sweepRow, sweepView } from '../../client/store/sweep-rows.ts';
-import type { SweepView } from '../../../common/model/submission.ts';
+import type { SweepView } from '../../../common/model/job/submission.ts';
 import { tableText } from '../../../common/terminal/table.ts';
 import { printOutput } from './follow-output.ts';
 import type { SweepLaunch } from './submit-sweep.ts';

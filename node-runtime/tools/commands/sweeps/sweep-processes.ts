@@ -7,9 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { EXIT, messageOf } from '../../../common/base/errors.ts';
 import type { Store } from '../../client/store/store.ts';
 import { OUTPUT_FILES, type SweepRow, sweepDirectory } from '../../client/store/sweep-rows.ts';
-import { tryLock } from '../../../system/linux/file-lock.ts';
-import { PLUMPOS } from '../../../system/linux/native-program.ts';
-import { INTERNAL_COMMANDS } from '../../../common/model/submission.ts';
+import { tryLock } from '../../../system/linux/files/file-lock.ts';
+import { PLUMPOS } from '../../../system/linux/process/native-program.ts';
+import { INTERNAL_COMMANDS } from '../../../common/model/job/submission.ts';
 import { endSweep, removeLists } from './sweep-end.ts';
 
 /** Each takes the memory of a Node.js process. Sweeps that wait for a directory or a member do not count. */

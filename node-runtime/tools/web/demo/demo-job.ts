@@ -1,6 +1,6 @@
 // A job of the demo: the simulator's job, plus what a user sees and changes.
 import { SimJob } from '../../../policy/balance/simulator/sim-job.ts';
-import type { JobState } from '../../../common/model/job.ts';
+import type { JobState } from '../../../common/model/job/job.ts';
 
 /** The head is the home of every job. */
 export const HOME = 0;

@@ -2,7 +2,7 @@
 import os from 'node:os';
 import { PlumpError } from '../../../common/base/errors.ts';
 import type { EndedJob } from '../../../common/model/history.ts';
-import { findNode } from '../../../common/model/find-node.ts';
+import { findNode } from '../../../common/model/member/find-node.ts';
 import type {
   JobPolicyRequest,
   JobView,
@@ -10,7 +10,7 @@ import type {
   QueueView,
   SweepReport,
   WhyView,
-} from '../../../common/model/job.ts';
+} from '../../../common/model/job/job.ts';
 import { type DemoJob, HOME } from './demo-job.ts';
 import type { DemoMember } from './demo-member.ts';
 import type { DemoWorld } from './demo-world.ts';

@@ -1,14 +1,14 @@
 // A member of the demo: the simulator's member with the real balancer, plus a name, a CPU type and settings.
 import { Balancer } from '../../../policy/balance/core/balancer.ts';
-import { nodeLoad } from '../../../policy/balance/core/node-load.ts';
+import { nodeLoad } from '../../../policy/balance/core/load/node-load.ts';
 import { BALANCE } from '../../../policy/balance/core/settings.ts';
 import { SimMember, type SimWorld } from '../../../policy/balance/simulator/sim-member.ts';
 import { VERSION } from '../../../common/base/version.ts';
-import { placementBlockers } from '../../../jobs/home/core/placement.ts';
-import { UNKNOWN_MODEL } from '../../../common/model/cpu-model.ts';
-import type { Handle } from '../../../common/model/load-message.ts';
-import { type NodeView, PROTOCOL } from '../../../common/model/member.ts';
-import { POOL_DEFAULTS } from '../../../common/model/roles.ts';
+import { placementBlockers } from '../../../jobs/home/core/start/placement.ts';
+import { UNKNOWN_MODEL } from '../../../common/model/cpu/cpu-model.ts';
+import type { Handle } from '../../../common/model/member/load-message.ts';
+import { type NodeView, PROTOCOL } from '../../../common/model/member/member.ts';
+import { POOL_DEFAULTS } from '../../../common/model/member/roles.ts';
 import { roleRefusal } from '../../../policy/pools/core/role-refusal.ts';
 import type { NodePower } from '../../../policy/power/core/node-power.ts';
 import type { JobSettings } from '../../../policy/settings/job-settings.ts';

@@ -1,7 +1,7 @@
 // Switches the demo's nodes off and on with the code that real members use.
 import type { Clock } from '../../../common/base/clock.ts';
-import type { NodeView } from '../../../common/model/member.ts';
-import type { PowerAction, PowerApi } from '../../../common/model/power.ts';
+import type { NodeView } from '../../../common/model/member/member.ts';
+import type { PowerAction, PowerApi } from '../../../common/model/member/power.ts';
 import { chooseTargets, wakeTargets } from '../../../policy/power/core/known-nodes.ts';
 import { NodePower } from '../../../policy/power/core/node-power.ts';
 import { switchNodes } from '../../../policy/power/core/switch-nodes.ts';

@@ -1,12 +1,12 @@
 // Runs the demo's members and jobs on the simulator. Unlike a scenario, it has no end and can be steered while it runs.
-import type { StartPlace } from '../../../policy/balance/core/starter.ts';
+import type { StartPlace } from '../../../policy/balance/core/queue/starter.ts';
 import type { SimJob } from '../../../policy/balance/simulator/sim-job.ts';
 import type { SimMember, SimWorld } from '../../../policy/balance/simulator/sim-member.ts';
 import { SimNetwork } from '../../../policy/balance/simulator/sim-network.ts';
 import { VirtualClock } from '../../../policy/balance/simulator/virtual-clock.ts';
 import { seededRandom } from '../../../common/base/seeded-random.ts';
-import type { MoveReport } from '../../../common/model/job.ts';
-import type { Handle, LoadMessage } from '../../../common/model/load-message.ts';
+import type { MoveReport } from '../../../common/model/job/job.ts';
+import type { Handle, LoadMessage } from '../../../common/model/member/load-message.ts';
 import { DemoJob, type DemoJobSpec, HOME } from './demo-job.ts';
 import { DemoMember } from './demo-member.ts';
 

@@ -1,8 +1,8 @@
 // What a user can do to jobs and members. The map's drag and the menus call the same functions.
 import { messageOf } from '../../../common/base/errors.ts';
-import type { MoveReport } from '../../../common/model/job.ts';
-import type { ControlRequest, ControlResult } from '../../../common/model/member-control.ts';
-import type { PowerRequest, PowerResult, WakeRequest, WakeTarget } from '../../../common/model/power.ts';
+import type { MoveReport } from '../../../common/model/job/job.ts';
+import type { ControlRequest, ControlResult } from '../../../common/model/member/member-control.ts';
+import type { PowerRequest, PowerResult, WakeRequest, WakeTarget } from '../../../common/model/member/power.ts';
 import type { RunRow, Snapshot } from '../wire.ts';
 import { download, post } from './api.ts';
 import { countText, millisecondsText } from './format.ts';

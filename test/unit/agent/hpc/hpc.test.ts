@@ -17,7 +17,7 @@ import test, { type ExecutionContext } from 'ava';
 import { systemClock } from '#runtime/common/base/clock.ts';
 import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { HpcFacts } from '#runtime/agent/hpc/core/hpc-files.ts';
-import { NO_MASK } from '#runtime/common/model/job-mask.ts';
+import { NO_MASK } from '#runtime/common/model/job/job-mask.ts';
 import { Hpc } from '#runtime/agent/hpc/hpc.ts';
 
 const UID = process.getuid?.() ?? 0;

@@ -12,7 +12,7 @@ import test from 'ava';
 import { Channel } from '#builder/lab/channel.ts';
 import { encodeFrame, FrameReader } from '#builder/lab/frames.ts';
 import { compileC } from '../../../helpers/compile-c.ts';
-import { PREPROCESSOR_FLAGS, sourcesOf } from '#builder/steps/c-programs.ts';
+import { PREPROCESSOR_FLAGS, sourcesOf } from '#builder/steps/programs/c-programs.ts';
 
 const root = path.resolve(import.meta.dirname, '../../../..');
 const directory = mkdtempSync(path.join(os.tmpdir(), 'plumpos-lab-agent-'));

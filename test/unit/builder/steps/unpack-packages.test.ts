@@ -3,9 +3,9 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from '
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import type { AptRoot } from '#builder/host/apt-root.ts';
+import type { AptRoot } from '#builder/host/apt/apt-root.ts';
 import { openApt } from '#builder/host/open-tools.ts';
-import { verifyDeb } from '#builder/host/verify-deb.ts';
+import { verifyDeb } from '#builder/host/apt/verify-deb.ts';
 import { unpackPackages } from '#builder/steps/unpack-packages.ts';
 
 test('--no-cache detects a corrupt package file and unpacks packages again', async (t) => {

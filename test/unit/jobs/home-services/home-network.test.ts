@@ -1,6 +1,6 @@
 // Releasing the ports that jobs have published.
 import test from 'ava';
-import type { PublishedPort } from '#runtime/common/model/guest-ops.ts';
+import type { PublishedPort } from '#runtime/common/model/job/guest-ops.ts';
 import { HomeNetwork, type HomeNetworkDeps } from '#runtime/jobs/home-services/home-network.ts';
 
 /** A home whose NAT keeps its forwards across agent restarts. */

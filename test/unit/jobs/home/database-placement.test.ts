@@ -1,7 +1,7 @@
 // Tests where a home places the jobs that use one SQLite database in WAL mode.
 import test from 'ava';
 import { DatabaseUsers, placeWithDatabases } from '#runtime/jobs/home/database-placement.ts';
-import type { NodeView } from '#runtime/common/model/member.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 
 const DATABASE = '/nowhere/results.db';
 const MEMBERS = ['head', 'n1', 'n2'].map(

@@ -1,6 +1,6 @@
 // Tests the texts of the `members` check in `plumpos status`.
 import test from 'ava';
-import type { MemberState, NodeView } from '#runtime/common/model/member.ts';
+import type { MemberState, NodeView } from '#runtime/common/model/member/member.ts';
 import { membersCheck } from '#runtime/network/membership/members-check.ts';
 
 const self = { self: true, state: 'alive', name: 'n1' };

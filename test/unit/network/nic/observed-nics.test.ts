@@ -4,7 +4,7 @@ import os from 'node:os';
 import path from 'node:path';
 import test from 'ava';
 import { observe, observedChecks } from '#runtime/network/nic/observed-nics.ts';
-import { isEthernetLike } from '#runtime/system/linux/ethernet-like.ts';
+import { isEthernetLike } from '#runtime/system/linux/net/ethernet-like.ts';
 
 /** Describes a /sys/class/net: the type of each interface and its lower interfaces. */
 const INTERFACES: Readonly<Record<string, { lower?: string[]; device?: true; type?: number; uevent?: string }>> = {

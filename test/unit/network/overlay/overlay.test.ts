@@ -2,7 +2,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
-import { overlayAddress, overlayPrefix } from '#runtime/common/model/overlay-address.ts';
+import { overlayAddress, overlayPrefix } from '#runtime/common/model/net/overlay-address.ts';
 import type { Overlay } from '#runtime/network/overlay/overlay.ts';
 import { bench, nic, peer, SECRET } from '../../../helpers/overlay-bench.ts';
 import { VirtualClock } from '../../../helpers/virtual-clock.ts';

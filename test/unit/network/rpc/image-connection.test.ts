@@ -5,7 +5,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { PlumpError } from '#runtime/common/base/errors.ts';
 import { makeLog } from '#runtime/common/base/log.ts';
-import type { ImageReceiver } from '#runtime/common/model/guest-ops.ts';
+import type { ImageReceiver } from '#runtime/common/model/job/guest-ops.ts';
 import { connectDirect, listenDirect } from '#runtime/network/rpc/direct-tls.ts';
 import { ImageClient } from '#runtime/network/rpc/image-client.ts';
 import { createImageServer } from '#runtime/network/rpc/image-server.ts';

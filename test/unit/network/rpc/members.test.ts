@@ -4,7 +4,7 @@ import { type AddressInfo, connect, type Server, type Socket } from 'node:net';
 import test from 'ava';
 import { makeLog } from '#runtime/common/base/log.ts';
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import type { HomeOps, HostOps } from '#runtime/common/model/guest-ops.ts';
+import type { HomeOps, HostOps } from '#runtime/common/model/job/guest-ops.ts';
 import { MemberClient } from '#runtime/network/rpc/member-client.ts';
 import { startMemberServer } from '#runtime/network/rpc/member-server.ts';
 import { NO_IMAGES } from '../../../helpers/no-images.ts';

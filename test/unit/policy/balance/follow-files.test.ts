@@ -1,8 +1,8 @@
 import test from 'ava';
-import { type FileUse, smoothedUses } from '#runtime/policy/balance/core/file-use.ts';
+import { type FileUse, smoothedUses } from '#runtime/policy/balance/core/offload/file-use.ts';
 import { type FilesHost, jobForFiles, withFilesHold } from '#runtime/policy/balance/follow-files.ts';
 import type { LocalJob } from '#runtime/policy/balance/local-job.ts';
-import type { LoadFigures } from '#runtime/common/model/load-figures.ts';
+import type { LoadFigures } from '#runtime/common/model/member/load-figures.ts';
 
 const [SELF, DATA, OTHER] = ['fd00::1', 'fd00::2', 'fd00::3'];
 const NOW = 600_000;

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { cpuKind } from '#runtime/common/model/cpu-rules.ts';
-import { overlayAddress, overlayBits } from '#runtime/common/model/overlay-address.ts';
-import type { NodeView } from '#runtime/common/model/member.ts';
+import { cpuKind } from '#runtime/common/model/cpu/cpu-rules.ts';
+import { overlayAddress, overlayBits } from '#runtime/common/model/net/overlay-address.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { MemberBook } from '#runtime/policy/balance/member-book.ts';
 import { memberEntry } from '../../../helpers/member-room.ts';
 

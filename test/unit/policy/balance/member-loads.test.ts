@@ -1,11 +1,11 @@
 import test from 'ava';
-import type { NodeLoad } from '#runtime/common/model/load-figures.ts';
-import type { NodeView } from '#runtime/common/model/member.ts';
+import type { NodeLoad } from '#runtime/common/model/member/load-figures.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { MemberLoads } from '#runtime/policy/balance/member-loads.ts';
 import { BalancedRoom } from '../../../helpers/balanced-room.ts';
 import { viewsOf } from '../../../helpers/move-room/room-member.ts';
 import { VirtualClock } from '../../../helpers/virtual-clock.ts';
-import { nodeLoad } from '#runtime/policy/balance/core/node-load.ts';
+import { nodeLoad } from '#runtime/policy/balance/core/load/node-load.ts';
 
 const FIGURES = { work: 250, speed: 5000, cpus: 2, freeMB: 300, blocked: false, pressed: false };
 

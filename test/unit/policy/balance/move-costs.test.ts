@@ -1,5 +1,5 @@
 import test from 'ava';
-import { movePays, moveSeconds, runningSeconds } from '#runtime/policy/balance/core/move-cost.ts';
+import { movePays, moveSeconds, runningSeconds } from '#runtime/policy/balance/core/offload/move-cost.ts';
 import { MoveCosts } from '#runtime/policy/balance/move-costs.ts';
 import { VirtualClock } from '../../../helpers/virtual-clock.ts';
 

@@ -3,7 +3,7 @@ import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { sleep } from '#runtime/common/base/clock.ts';
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import type { MeasuredSpeed } from '#runtime/common/model/speed.ts';
+import type { MeasuredSpeed } from '#runtime/common/model/cpu/speed.ts';
 import { SettingsFile } from '#runtime/policy/settings/job-settings.ts';
 import { Speed } from '#runtime/policy/balance/speed.ts';
 import { folderWith } from '../../../helpers/folder-with.ts';

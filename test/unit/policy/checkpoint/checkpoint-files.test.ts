@@ -8,7 +8,7 @@ import { decodeFiles, encodeFiles } from '#runtime/system/criu/wire/image-stream
 import { pieceName, RESET_ENTRY } from '#runtime/system/criu/wire/memory-copy.ts';
 import { fileOf } from '#runtime/system/criu/wire/pagemap.ts';
 import type { Checkpoint } from '#runtime/jobs/home/core/checkpoints/checkpoint-store.ts';
-import type { ImagePart } from '#runtime/common/model/guest-ops.ts';
+import type { ImagePart } from '#runtime/common/model/job/guest-ops.ts';
 import { jobSpec } from '../../../helpers/job-spec.ts';
 import { MemoryDisk } from '../../../helpers/memory-disk.ts';
 

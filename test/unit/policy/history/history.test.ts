@@ -21,8 +21,8 @@ import { HistoryFile, IN_MEMORY } from '#runtime/policy/history/history-file.ts'
 import { MAX_MARKS_PER_USER, MAX_RECORDS, writeBatch } from '#runtime/policy/history/history-tables.ts';
 import { History } from '#runtime/policy/history/history.ts';
 import { allRecords, csvText, exportRows } from '#runtime/common/display/history-export.ts';
-import type { JobView } from '#runtime/common/model/job.ts';
-import type { NodeView } from '#runtime/common/model/member.ts';
+import type { JobView } from '#runtime/common/model/job/job.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { endedJob } from '../../../helpers/ended-job.ts';
 
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];

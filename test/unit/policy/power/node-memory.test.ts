@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
-import type { NodeView } from '#runtime/common/model/member.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { chooseTargets, wakeTargets } from '#runtime/policy/power/core/known-nodes.ts';
 import { NodeMemory } from '#runtime/policy/power/node-memory.ts';
 import { folderWith } from '../../../helpers/folder-with.ts';

@@ -1,8 +1,8 @@
 // Which settings a node and a head accept from other members, and `ctl --on` over several members.
 import test from 'ava';
-import { changeOf } from '#runtime/tools/commands/ctl-members.ts';
-import { CONTROL_CALLS } from '#runtime/common/model/member-control.ts';
-import type { NodeView } from '#runtime/common/model/member.ts';
+import { changeOf } from '#runtime/tools/commands/ctl/ctl-members.ts';
+import { CONTROL_CALLS } from '#runtime/common/model/member/member-control.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 import type { JobSettings } from '#runtime/policy/settings/job-settings.ts';
 import { controlFor, controlMembers } from '#runtime/policy/settings/member-control.ts';
 

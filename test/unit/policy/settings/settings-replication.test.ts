@@ -4,7 +4,7 @@ import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { makeLog } from '#runtime/common/base/log.ts';
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import type { NodeView } from '#runtime/common/model/member.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { SettingsFile } from '#runtime/policy/settings/job-settings.ts';
 import { SettingsReplication } from '#runtime/policy/settings/settings-replication.ts';
 import { memberEntry } from '../../../helpers/member-room.ts';

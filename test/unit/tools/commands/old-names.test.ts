@@ -1,7 +1,7 @@
 import test from 'ava';
 import { toolVerbs } from '#runtime/tools/commands/verbs.ts';
-import { psVerb } from '#runtime/tools/commands/ps.ts';
-import { topVerb } from '#runtime/tools/commands/top.ts';
+import { psVerb } from '#runtime/tools/commands/jobs/ps.ts';
+import { topVerb } from '#runtime/tools/commands/jobs/top.ts';
 import { OLD_NAMES } from '#runtime/common/model/old-names.ts';
 
 test('every openMosix name on the PATH maps to a command', (t) => {

@@ -3,8 +3,8 @@ import { chmodSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } 
 import os from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import { timeOf } from '#runtime/tools/commands/history.ts';
-import { runVerb } from '#runtime/tools/commands/run.ts';
+import { timeOf } from '#runtime/tools/commands/cluster/history.ts';
+import { runVerb } from '#runtime/tools/commands/jobs/run.ts';
 import type { ClusterEvent } from '#runtime/common/model/event.ts';
 import { tlsFrom, tokenFrom } from '#runtime/tools/web/credentials.ts';
 import { DemoCluster } from '#runtime/tools/web/demo/demo-cluster.ts';

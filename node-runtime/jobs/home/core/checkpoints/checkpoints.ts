@@ -4,10 +4,10 @@ import { pollUntil } from '../../../../common/base/poll-until.ts';
 import { KeyedSerialQueue } from '../../../../common/base/serial-queue.ts';
 import { type Job, STOPPED_STATUS } from '../../../job/core/job.ts';
 import { endOf, hasEnded, isSettled, originOf } from '../../../job/core/job-state.ts';
-import type { CheckpointReport, CheckpointView } from '../../../../common/model/checkpoint.ts';
-import { FairSemaphore } from '../fair-semaphore.ts';
+import type { CheckpointReport, CheckpointView } from '../../../../common/model/job/checkpoint.ts';
+import { FairSemaphore } from '../start/fair-semaphore.ts';
 import type { JobHook, Recovery, StartAnswer } from '../hooks.ts';
-import { LOCKED } from '../placement.ts';
+import { LOCKED } from '../start/placement.ts';
 import {
   type Checkpoint,
   type CheckpointEntry,

@@ -1,16 +1,16 @@
 // Restores a checkpoint on one member. The member does the target's steps of a migration, with home as the source.
 import { messageOf, PlumpError } from '../../../../common/base/errors.ts';
 import { addressOf, currentRef, type Job } from '../../../job/core/job.ts';
-import { UNKNOWN_LAYOUT } from '../../../../common/model/cpu-compatibility.ts';
-import type { DumpRecord, Reservation } from '../../../../common/model/guest.ts';
-import { withoutBarred } from '../batch-bars.ts';
-import { mayBeOn, unlikeCpuReasons } from '../constraints.ts';
+import { UNKNOWN_LAYOUT } from '../../../../common/model/cpu/cpu-compatibility.ts';
+import type { DumpRecord, Reservation } from '../../../../common/model/job/guest.ts';
+import { withoutBarred } from '../batch/batch-bars.ts';
+import { mayBeOn, unlikeCpuReasons } from '../start/constraints.ts';
 import type { Uses } from '../home-parts.ts';
-import { type SpecDeps, specFor } from '../host-spec.ts';
+import { type SpecDeps, specFor } from '../hosts/host-spec.ts';
 import { routeToHost } from '../job-links.ts';
 import { cpuNeedAfterMove } from '../job-cpu.ts';
 import { imageCapacity } from '../transfer/image-capacity.ts';
-import { bestCandidates, type Candidate, type Need, placementBlockers } from '../placement.ts';
+import { bestCandidates, type Candidate, type Need, placementBlockers } from '../start/placement.ts';
 import type { Checkpoint } from './checkpoint-store.ts';
 import { hasEnded } from '../../../job/core/job-state.ts';
 

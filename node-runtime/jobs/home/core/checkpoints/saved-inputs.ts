@@ -1,5 +1,5 @@
 // Records the data files that a job only reads, and finds those that were edited in place since its checkpoint.
-import type { JobUser } from '../../../../common/model/job-spec.ts';
+import type { JobUser } from '../../../../common/model/job/job-spec.ts';
 import type { FileState, UserFiles } from '../user-files.ts';
 import type { SavedFile } from './checkpoint-store.ts';
 

@@ -3,10 +3,10 @@
 import { PlumpError } from '../../../../common/base/errors.ts';
 import { settleBoth } from '../../../../common/base/settle-both.ts';
 import { currentRef, type Job, refOf, STOPPED_STATUS } from '../../../job/core/job.ts';
-import type { CheckpointReport } from '../../../../common/model/checkpoint.ts';
-import type { ImageTarget } from '../../../../common/model/guest.ts';
+import type { CheckpointReport } from '../../../../common/model/job/checkpoint.ts';
+import type { ImageTarget } from '../../../../common/model/job/guest.ts';
 import type { Uses } from '../home-parts.ts';
-import { currentCopyIn } from '../host-reports.ts';
+import { currentCopyIn } from '../hosts/host-reports.ts';
 import { adaptationFor, cpuNeedOf } from '../job-cpu.ts';
 import { type ResumeDeps, resumeOnHost } from '../transfer/resume-on-host.ts';
 import { precopy } from '../transfer/precopy.ts';
@@ -22,7 +22,7 @@ import { saveFiles } from './saved-files.ts';
 import { type TrialDeps, type TrialReport, trialRestore } from './trial-restore.ts';
 import { endOf, hasEnded } from '../../../job/core/job-state.ts';
 import { usageToResume } from '../../../job/core/job-usage.ts';
-import { cpuKind } from '../../../../common/model/cpu-rules.ts';
+import { cpuKind } from '../../../../common/model/cpu/cpu-rules.ts';
 
 /** Each incremental checkpoint adds files. Above these limits the next one sends all memory, and replaces them. */
 const MAX_FILES = 256;

@@ -3,10 +3,10 @@
 import { messageOf, PlumpError } from '../../../../common/base/errors.ts';
 import { type Job, moveOf, refOf } from '../../../job/core/job.ts';
 import { hasEnded } from '../../../job/core/job-state.ts';
-import { maskBlocker } from '../constraints.ts';
+import { maskBlocker } from '../start/constraints.ts';
 import type { Uses } from '../home-parts.ts';
-import { specFor } from '../host-spec.ts';
-import { bestCandidates, type Candidate, placementBlockers } from '../placement.ts';
+import { specFor } from '../hosts/host-spec.ts';
+import { bestCandidates, type Candidate, placementBlockers } from '../start/placement.ts';
 import type { Checkpoint } from './checkpoint-store.ts';
 import {
   dumpOf,

@@ -1,13 +1,13 @@
 // Finds out what a running job requires of the target of a migration.
 import { PlumpError } from '../../../../common/base/errors.ts';
 import { currentRef, type Job } from '../../../job/core/job.ts';
-import { cpuKind, fitsUnchanged } from '../../../../common/model/cpu-rules.ts';
-import { controllersOf } from '../../../../common/model/guest.ts';
+import { cpuKind, fitsUnchanged } from '../../../../common/model/cpu/cpu-rules.ts';
+import { controllersOf } from '../../../../common/model/job/guest.ts';
 import type { Uses } from '../home-parts.ts';
 import type { JobHook } from '../hooks.ts';
 import { cpuNeedOf } from '../job-cpu.ts';
 import { traitsOf } from '../job-traits.ts';
-import { type Candidate, cpuBlockers, type Need } from '../placement.ts';
+import { type Candidate, cpuBlockers, type Need } from '../start/placement.ts';
 
 export type NeedDeps = Uses<'self' | 'clock' | 'host' | 'members' | 'reports'>;
 

@@ -1,16 +1,16 @@
 // Coordinates one migration up to its commit point. See "Steps" in docs/internals/migration.md.
 import { textOf } from '../../../../common/base/byte-text.ts';
 import { messageOf, PlumpError } from '../../../../common/base/errors.ts';
-import type { DumpRecord, ImageTarget, Reservation } from '../../../../common/model/guest.ts';
-import type { HomeMount, JobSpec } from '../../../../common/model/job-spec.ts';
-import type { MoveReport } from '../../../../common/model/job.ts';
+import type { DumpRecord, ImageTarget, Reservation } from '../../../../common/model/job/guest.ts';
+import type { HomeMount, JobSpec } from '../../../../common/model/job/job-spec.ts';
+import type { MoveReport } from '../../../../common/model/job/job.ts';
 import type { Uses } from '../home-parts.ts';
-import { currentCopyIn } from '../host-reports.ts';
+import { currentCopyIn } from '../hosts/host-reports.ts';
 import { isServed } from '../../../job/core/home-mounts.ts';
 import { addressOf, currentRef, type Job, refOf } from '../../../job/core/job.ts';
 import { endOf, type Move } from '../../../job/core/job-state.ts';
 import { adaptationFor, cpuNeedAfterMove, cpuNeedOf } from '../job-cpu.ts';
-import { type SpecDeps, specFor } from '../host-spec.ts';
+import { type SpecDeps, specFor } from '../hosts/host-spec.ts';
 import { abortMove } from './abort.ts';
 import { type FinishDeps, finishMove } from './finish.ts';
 import { imageCapacity } from '../transfer/image-capacity.ts';

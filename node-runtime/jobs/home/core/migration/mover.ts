@@ -1,16 +1,16 @@
 // Admits migrations: checks that a job can move, chooses its target and limits the concurrent migrations per member.
 import { sleep } from '../../../../common/base/clock.ts';
 import { messageOf, PlumpError } from '../../../../common/base/errors.ts';
-import { isUrgentReason, type OffloadRequest } from '../../../../common/model/guest.ts';
-import type { MoveProgress, MoveReport, WhyView } from '../../../../common/model/job.ts';
+import { isUrgentReason, type OffloadRequest } from '../../../../common/model/job/guest.ts';
+import type { MoveProgress, MoveReport, WhyView } from '../../../../common/model/job/job.ts';
 import type { Uses } from '../home-parts.ts';
 import { currentRef, type Job, moveOf } from '../../../job/core/job.ts';
-import { bestCandidates, cpuBlockers, placementBlockers, type Need, type Candidate } from '../placement.ts';
-import { FairSemaphore } from '../fair-semaphore.ts';
-import { barOn } from '../batch-bars.ts';
-import { mayBeOn, moveBlocker, unlikeCpuReasons } from '../constraints.ts';
+import { bestCandidates, cpuBlockers, placementBlockers, type Need, type Candidate } from '../start/placement.ts';
+import { FairSemaphore } from '../start/fair-semaphore.ts';
+import { barOn } from '../batch/batch-bars.ts';
+import { mayBeOn, moveBlocker, unlikeCpuReasons } from '../start/constraints.ts';
 import { CpuError, needOfMove } from './move-need.ts';
-import { currentCopyIn } from '../host-reports.ts';
+import { currentCopyIn } from '../hosts/host-reports.ts';
 import { type MoveDeps, moveJob, UnmovableError } from './move.ts';
 import { Steps } from '../transfer/steps.ts';
 import { hasEnded, isInTransit, isStarting } from '../../../job/core/job-state.ts';

@@ -1,11 +1,11 @@
 // Handles a balancer's request to migrate one of this home's jobs.
 import { withoutControls } from '../../../../common/base/controls.ts';
 import { messageOf, PlumpError } from '../../../../common/base/errors.ts';
-import { isUrgentReason, type OffloadRequest, type OffloadResult } from '../../../../common/model/guest.ts';
+import { isUrgentReason, type OffloadRequest, type OffloadResult } from '../../../../common/model/job/guest.ts';
 import type { Uses } from '../home-parts.ts';
 import { currentRef, type Job } from '../../../job/core/job.ts';
-import { coresBlockers, LOCKED } from '../placement.ts';
-import { moveBlocker } from '../constraints.ts';
+import { coresBlockers, LOCKED } from '../start/placement.ts';
+import { moveBlocker } from '../start/constraints.ts';
 import { TargetError } from './move.ts';
 import type { Mover } from './mover.ts';
 import { CpuError } from './move-need.ts';

@@ -5,7 +5,7 @@ import { type Job, SIGKILL_STATUS } from '../../../job/core/job.ts';
 import { endOf, hasEnded } from '../../../job/core/job-state.ts';
 import type { Uses } from '../home-parts.ts';
 import type { JobHook } from '../hooks.ts';
-import { type Candidate, placementBlockers } from '../placement.ts';
+import { type Candidate, placementBlockers } from '../start/placement.ts';
 import { needOfMove, type NeedDeps } from './move-need.ts';
 import type { Mover } from './mover.ts';
 import { objection, type OffloadDeps } from './offload.ts';

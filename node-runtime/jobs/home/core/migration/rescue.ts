@@ -1,9 +1,9 @@
 // Brings a job home when its guard holds it before code that its host's CPU cannot run. See docs/internals/cpus.md.
 import { messageOf, PlumpError } from '../../../../common/base/errors.ts';
 import { currentRef, type Job } from '../../../job/core/job.ts';
-import { cpuKind, findingText } from '../../../../common/model/cpu-rules.ts';
-import { criuTrouble } from '../../../../common/model/criu-trouble.ts';
-import type { GuestView, Hold } from '../../../../common/model/guest.ts';
+import { cpuKind, findingText } from '../../../../common/model/cpu/cpu-rules.ts';
+import { criuTrouble } from '../../../../common/model/member/criu-trouble.ts';
+import type { GuestView, Hold } from '../../../../common/model/job/guest.ts';
 import type { Uses } from '../home-parts.ts';
 import type { JobHook } from '../hooks.ts';
 import { SIGILL_STATUS, sigillAdvice } from '../job-cpu.ts';

@@ -1,10 +1,10 @@
 // Brings jobs home from a host that gives them far less CPU time than its load report promises.
 import { messageOf } from '../../../../common/base/errors.ts';
-import type { GuestView } from '../../../../common/model/guest.ts';
+import type { GuestView } from '../../../../common/model/job/guest.ts';
 import { FairShare } from '../../../job/core/fair-share.ts';
 import type { Uses } from '../home-parts.ts';
 import { type Job, moveOf } from '../../../job/core/job.ts';
-import { mayBeOn } from '../constraints.ts';
+import { mayBeOn } from '../start/constraints.ts';
 import type { Mover } from './mover.ts';
 import type { JobHook } from '../hooks.ts';
 

@@ -1,6 +1,6 @@
 // Drives the rounds in which the source copies a running job's memory. See "Pre-copy" in docs/internals/migration.md.
 import { PlumpError } from '../../../../common/base/errors.ts';
-import { MAX_ROUNDS, type PrecopyRecord } from '../../../../common/model/guest.ts';
+import { MAX_ROUNDS, type PrecopyRecord } from '../../../../common/model/job/guest.ts';
 
 export interface PrecopySteps {
   /** Asks the source for the round with this number. */

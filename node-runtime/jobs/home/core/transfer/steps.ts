@@ -1,6 +1,6 @@
 // Times the steps of a migration for its report.
 import type { Clock } from '../../../../common/base/clock.ts';
-import type { MoveStep } from '../../../../common/model/job.ts';
+import type { MoveStep } from '../../../../common/model/job/job.ts';
 
 export class Steps {
   readonly done: MoveStep[] = [];

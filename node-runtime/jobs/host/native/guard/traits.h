@@ -1,4 +1,4 @@
-/* What code can contain. common/model/cpu-rules.ts has the same names, and decides what they forbid. */
+/* What code can contain. common/model/cpu/cpu-rules.ts has the same names, and decides what they forbid. */
 #ifndef GUARD_TRAITS_H
 #define GUARD_TRAITS_H
 

@@ -2,7 +2,7 @@
 #ifndef SHIM_FDS_H
 #define SHIM_FDS_H
 
-#include "listeners.h"
+#include "init/listeners.h"
 
 enum {
 	FD_LISTEN = 3, /* unix socket of the job stream */

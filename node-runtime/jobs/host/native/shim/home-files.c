@@ -13,7 +13,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#include "tasks.h"
+#include "helpers/tasks.h"
 
 enum { MAX_HOLDERS = 4096 };
 

@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "native/records.h"
-#include "overlay.h"
+#include "helpers/overlay.h"
 
 static int flag_of(const char *name)
 {

@@ -7,7 +7,7 @@
 #include <sys/resource.h>
 #include <sys/types.h>
 
-#include "listeners.h"
+#include "init/listeners.h"
 
 enum { MAX_GROUPS = 1024, MAX_LIMITS = 16, MAX_SPEC = 16 * 1024 * 1024 };
 

@@ -17,7 +17,7 @@ struct state {
 
 void state_init(struct state *state);
 
-/* Changing a kernel changes the meaning of speed 10 000. The reference rates are in policy/balance/core/calibration.ts. */
+/* Changing a kernel changes the meaning of speed 10 000. The reference rates are in policy/balance/core/speed/calibration.ts. */
 void run_rounds(enum kernel kernel, struct state *state, int rounds);
 
 #endif

@@ -1,7 +1,7 @@
 // One try at a Slurm job, from the start of its deputy to its result.
 import os from 'node:os';
 import { messageOf } from '../../../../common/base/errors.ts';
-import type { JobView } from '../../../../common/model/job.ts';
+import type { JobView } from '../../../../common/model/job/job.ts';
 import { Deputy } from '../../batch/deputy.ts';
 import { type FinalView, finalView, wasRefused } from '../../batch/final-view.ts';
 import { hasFailed, PLUMPOS_FAILED } from '../../batch/job-log.ts';

@@ -1,7 +1,7 @@
 // The jobs that ended in a period, with what they used and why they ended.
 import { durationText } from '../../../../common/base/duration.ts';
 import type { HistoryEnd } from '../../../../common/model/history.ts';
-import type { EndCause } from '../../../../common/model/job.ts';
+import type { EndCause } from '../../../../common/model/job/job.ts';
 import { MAX_ENDED_SHOWN } from '../../wire.ts';
 import { dateText, millisecondsText, sentence, sizeText } from '../format.ts';
 import { type Column, SortedTable } from '../sorted-table.tsx';

@@ -1,5 +1,5 @@
 // The user's detached sweeps, with their progress.
-import type { SweepView } from '../../../../common/model/submission.ts';
+import type { SweepView } from '../../../../common/model/job/submission.ts';
 import { dateText } from '../format.ts';
 
 export function Sweeps({ sweeps }: { readonly sweeps: readonly SweepView[] }) {

@@ -1,7 +1,7 @@
 // Draws members with their jobs around them. The live map and the map of the past both use it.
 import type { RefObject } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
-import { isLiving } from '../../../../common/model/member.ts';
+import { isLiving } from '../../../../common/model/member/member.ts';
 import type { JobRow, LogEntry, MapMember } from '../../wire.ts';
 import { countText } from '../format.ts';
 import { haveSameJson, memo, useSize } from '../hooks.ts';

@@ -1,5 +1,5 @@
 // One member in the overview.
-import { isLiving } from '../../../../common/model/member.ts';
+import { isLiving } from '../../../../common/model/member/member.ts';
 import type { MemberRow } from '../../wire.ts';
 import { countText, megabytesText, sentence } from '../format.ts';
 import { haveSameJson, memo } from '../hooks.ts';

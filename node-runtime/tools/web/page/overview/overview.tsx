@@ -1,7 +1,7 @@
 // The overview: totals, every member, the queue and the log of migrations.
 import type { ComponentChildren } from 'preact';
 import { durationText } from '../../../../common/base/duration.ts';
-import { isLiving } from '../../../../common/model/member.ts';
+import { isLiving } from '../../../../common/model/member/member.ts';
 import { type LogEntry, MAX_MEMBERS_WITH_TRENDS, type MemberRow, type Snapshot } from '../../wire.ts';
 import type { ViewProps } from '../actions.ts';
 import { clockText, countText, megabytesText, millisecondsText, MOVE_REASONS, sentence } from '../format.ts';

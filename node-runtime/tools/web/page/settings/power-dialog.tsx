@@ -1,7 +1,7 @@
 // The dialog that switches nodes off, reboots them and wakes them.
 import { useState } from 'preact/hooks';
-import { isLiving } from '../../../../common/model/member.ts';
-import type { PowerAction, PowerRequest, PowerResult, WakeTarget } from '../../../../common/model/power.ts';
+import { isLiving } from '../../../../common/model/member/member.ts';
+import type { PowerAction, PowerRequest, PowerResult, WakeTarget } from '../../../../common/model/member/power.ts';
 import { type Actions, POWER_WORDS, type ViewProps } from '../actions.ts';
 import { countText } from '../format.ts';
 import { useFetched } from '../hooks.ts';

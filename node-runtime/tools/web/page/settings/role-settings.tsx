@@ -1,7 +1,7 @@
 // The role of a member and its limits for guests, as a part of its row in the settings.
-import { localZone } from '../../../../common/model/hours.ts';
-import type { MemberSettings, SettingsChange } from '../../../../common/model/member-control.ts';
-import { POOL_RANGES, type Role, ROLE_MEANINGS, ROLES } from '../../../../common/model/roles.ts';
+import { localZone } from '../../../../common/model/member/hours.ts';
+import type { MemberSettings, SettingsChange } from '../../../../common/model/member/member-control.ts';
+import { POOL_RANGES, type Role, ROLE_MEANINGS, ROLES } from '../../../../common/model/member/roles.ts';
 
 interface RoleProps {
   /** The settings of the members that the row stands for. */

@@ -1,9 +1,9 @@
 // The settings of each member, and of all members at once, as `plumpos ctl` changes them.
 import { useState } from 'preact/hooks';
-import type { ControlRequest, MemberSettings, SettingsChange } from '../../../../common/model/member-control.ts';
-import { isLiving } from '../../../../common/model/member.ts';
-import { ROLE_MEANINGS } from '../../../../common/model/roles.ts';
-import { MAX_SPEED, MIN_SPEED } from '../../../../common/model/speed.ts';
+import type { ControlRequest, MemberSettings, SettingsChange } from '../../../../common/model/member/member-control.ts';
+import { isLiving } from '../../../../common/model/member/member.ts';
+import { ROLE_MEANINGS } from '../../../../common/model/member/roles.ts';
+import { MAX_SPEED, MIN_SPEED } from '../../../../common/model/cpu/speed.ts';
 import type { MemberRow } from '../../wire.ts';
 import type { Actions, ViewProps } from '../actions.ts';
 import { sentence } from '../format.ts';

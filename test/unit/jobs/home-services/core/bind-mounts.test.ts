@@ -2,7 +2,7 @@
 import test from 'ava';
 import { chooseBinds, possibleBinds, sourcePath } from '#runtime/jobs/home-services/core/bind-mounts.ts';
 import { chooseMounts } from '#runtime/jobs/job/core/home-mounts.ts';
-import { parseMounts } from '#runtime/system/linux/mount-table.ts';
+import { parseMounts } from '#runtime/system/linux/files/mount-table.ts';
 
 const ROOT = '1 1 8:1 / / rw - ext4 sda1 rw';
 const DISK = '2 1 8:2 / /disk rw - ext4 sda2 rw';

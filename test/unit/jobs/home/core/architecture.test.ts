@@ -1,7 +1,7 @@
 // Tests placement in a cluster with 32-bit members, with real balancers.
 import test from 'ava';
 import { Candidates } from '#runtime/jobs/home/candidates.ts';
-import type { NodeView } from '#runtime/common/model/member.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { BalancedRoom } from '../../../../helpers/balanced-room.ts';
 import { memberEntry } from '../../../../helpers/member-room.ts';
 

@@ -1,13 +1,13 @@
 // Which migrations between real CPUs are allowed: by default, with `--cpu-level` and with `--cpu-baseline`.
 import test from 'ava';
 import type { CpuLevel } from '#builder/plan/cpu-level.ts';
-import { withCpuTypes } from '#runtime/common/model/cpu-types.ts';
-import { baselineFeatures, withBaselineTunables } from '#runtime/jobs/home/core/cpu-baseline.ts';
-import { cpuBlockers, placementBlockers } from '#runtime/jobs/home/core/placement.ts';
+import { withCpuTypes } from '#runtime/common/model/cpu/cpu-types.ts';
+import { baselineFeatures, withBaselineTunables } from '#runtime/jobs/home/core/start/cpu-baseline.ts';
+import { cpuBlockers, placementBlockers } from '#runtime/jobs/home/core/start/placement.ts';
 import { decodeCpuid } from '#runtime/system/linux/cpuid.ts';
-import { registerTrouble } from '#runtime/common/model/cpu-compatibility.ts';
-import type { CodeTrait } from '#runtime/common/model/cpu-rules.ts';
-import type { NodeView } from '#runtime/common/model/member.ts';
+import { registerTrouble } from '#runtime/common/model/cpu/cpu-compatibility.ts';
+import type { CodeTrait } from '#runtime/common/model/cpu/cpu-rules.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { memberEntry } from '../../../../helpers/member-room.ts';
 import { CPU_NAMES, type CpuName, realCpu } from '../../../../helpers/real-cpus.ts';
 

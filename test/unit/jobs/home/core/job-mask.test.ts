@@ -1,7 +1,7 @@
 // The masks of `--only` and `--not`.
 import test from 'ava';
 import { checkMask, maskAllows, maskOf, maskOfNames, maskText } from '#runtime/jobs/home/core/job-mask.ts';
-import { NO_MASK } from '#runtime/common/model/job-mask.ts';
+import { NO_MASK } from '#runtime/common/model/job/job-mask.ts';
 import { memberEntry } from '../../../../helpers/member-room.ts';
 
 const members = [

@@ -1,6 +1,6 @@
 // Where a job with `--same-cpu` starts, migrates and resumes, in a simulated cluster.
 import test from 'ava';
-import type { CpuModel } from '#runtime/common/model/cpu-model.ts';
+import type { CpuModel } from '#runtime/common/model/cpu/cpu-model.ts';
 import { BalancedRoom } from '../../../../helpers/balanced-room.ts';
 import { MoveRoom } from '../../../../helpers/move-room/move-room.ts';
 

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { HostRequestGuard } from '#runtime/jobs/host/core/host-request-guard.ts';
-import type { HostOps } from '#runtime/common/model/guest-ops.ts';
+import type { HostOps } from '#runtime/common/model/job/guest-ops.ts';
 
 const ref = { home: 'fd00::1', id: 'a', generation: 1 };
 

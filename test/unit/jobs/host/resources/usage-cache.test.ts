@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import test from 'ava';
 import type { GuestCgroup } from '#runtime/jobs/host/linux/guest-cgroup.ts';
 import { UsageCache } from '#runtime/jobs/host/resources/usage-cache.ts';
-import { isTaskActive } from '#runtime/system/linux/process-state.ts';
+import { isTaskActive } from '#runtime/system/linux/process/process-state.ts';
 
 /** Returns the times at which a guest with this one thread is measured. It runs just before `ranAtMs`. */
 function measuredAt(thread: number, timesMs: readonly number[], ranAtMs?: number): number[] {

@@ -1,6 +1,6 @@
 // Which of home's mounts a job sees on other members.
 import test from 'ava';
-import type { MountFate } from '#runtime/common/model/guest-ops.ts';
+import type { MountFate } from '#runtime/common/model/job/guest-ops.ts';
 import {
   chooseMounts,
   emptyMounts,
@@ -8,7 +8,7 @@ import {
   passableMounts,
   touchedMounts,
 } from '#runtime/jobs/job/core/home-mounts.ts';
-import { parseMounts } from '#runtime/system/linux/mount-table.ts';
+import { parseMounts } from '#runtime/system/linux/files/mount-table.ts';
 
 const MOUNTINFO = String.raw`22 1 8:1 / / rw,relatime shared:1 - ext4 /dev/sda1 rw,errors=remount-ro
 23 22 0:21 / /proc rw,nosuid - proc proc rw

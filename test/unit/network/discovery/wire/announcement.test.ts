@@ -1,7 +1,7 @@
 // Tests the signing, verification and decoding of SSDP messages.
 import test from 'ava';
 import { deriveKey } from '#runtime/common/model/derive-key.ts';
-import { PROTOCOL } from '#runtime/common/model/member.ts';
+import { PROTOCOL } from '#runtime/common/model/member/member.ts';
 import { SERVICE } from '#runtime/network/discovery/wire/announcement.ts';
 import { decodeAnnouncement } from '#runtime/network/discovery/wire/decode.ts';
 import { RateLimiter } from '#runtime/network/discovery/wire/rate-limiter.ts';

@@ -2,7 +2,7 @@
 import test from 'ava';
 import { minSuspicionMs, suspicionMs } from '#runtime/network/membership/core/suspicion.ts';
 import { LAN } from '#runtime/network/membership/core/settings.ts';
-import { PROTOCOL } from '#runtime/common/model/member.ts';
+import { PROTOCOL } from '#runtime/common/model/member/member.ts';
 import { cluster, MemberRoom, memberEntry, type Simulated } from '../../../../helpers/member-room.ts';
 
 const types = (member: Simulated, of: Simulated) =>

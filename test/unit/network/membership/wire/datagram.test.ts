@@ -1,8 +1,8 @@
 // Tests the wire format of gossip datagrams.
 import test from 'ava';
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import { CPU_FLAGS } from '#runtime/common/model/cpu-flags.ts';
-import { IDS_PER_MESSAGE, type Message, type Update } from '#runtime/common/model/gossip-message.ts';
+import { CPU_FLAGS } from '#runtime/common/model/cpu/cpu-flags.ts';
+import { IDS_PER_MESSAGE, type Message, type Update } from '#runtime/common/model/member/gossip-message.ts';
 import { DATAGRAM_BYTES, decodeDatagram, encodeDatagram } from '#runtime/network/membership/wire/datagram.ts';
 import { memberEntry } from '../../../../helpers/member-room.ts';
 

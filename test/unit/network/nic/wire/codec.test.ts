@@ -1,6 +1,6 @@
 // Tests the wire formats of DHCP and ARP, and the parser for the output of busybox's DHCP client.
 import test from 'ava';
-import type { DhcpReply } from '#runtime/common/model/dhcp.ts';
+import type { DhcpReply } from '#runtime/common/model/net/dhcp.ts';
 import { arpAnnouncement, arpConflict, arpProbe, arpUses } from '#runtime/network/nic/wire/arp.ts';
 import { decodeReply, encodeRequest } from '#runtime/network/nic/wire/codec.ts';
 import { broadcastPacket } from '#runtime/network/nic/wire/udp-frame.ts';

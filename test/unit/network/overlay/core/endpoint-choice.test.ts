@@ -10,7 +10,7 @@ import {
   probed,
   type Candidates,
 } from '#runtime/network/overlay/core/endpoint-choice.ts';
-import type { Endpoint } from '#runtime/common/model/member.ts';
+import type { Endpoint } from '#runtime/common/model/member/member.ts';
 
 const at = (address: string, prefix = 24): Endpoint => ({ address, prefix, port: 7904 });
 const own = (address: string, prefix = 24) => ({ address, prefix });

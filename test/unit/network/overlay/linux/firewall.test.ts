@@ -1,6 +1,6 @@
 // Tests the analysis of nftables rulesets as iptables, ufw, firewalld and nft write them.
 import test from 'ava';
-import type { LanPorts } from '#runtime/common/model/ports.ts';
+import type { LanPorts } from '#runtime/common/model/net/ports.ts';
 import { blockingFirewall, examineFirewall } from '#runtime/network/overlay/linux/firewall.ts';
 
 const PORTS = { udp: [1900, 7904], tcp: [] };

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { messageBytes, type LoadMessage } from '#runtime/common/model/load-message.ts';
+import { messageBytes, type LoadMessage } from '#runtime/common/model/member/load-message.ts';
 import { OPEN_KNOBS } from '#runtime/policy/balance/core/knobs.ts';
-import type { StartPlace } from '#runtime/policy/balance/core/starter.ts';
+import type { StartPlace } from '#runtime/policy/balance/core/queue/starter.ts';
 import { BalanceRoom, jobFacts } from '../../../../helpers/balance-room.ts';
 
 function clusterWith(counts: readonly number[]): BalanceRoom {

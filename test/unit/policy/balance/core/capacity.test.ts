@@ -1,6 +1,6 @@
 import test from 'ava';
-import { freeSlots, movePays, moveSeconds } from '#runtime/policy/balance/core/move-cost.ts';
-import { shortMemory } from '#runtime/policy/balance/core/memory-pressure.ts';
+import { freeSlots, movePays, moveSeconds } from '#runtime/policy/balance/core/offload/move-cost.ts';
+import { shortMemory } from '#runtime/policy/balance/core/offload/memory-pressure.ts';
 import { Reservations } from '#runtime/policy/balance/core/reservations.ts';
 import { admissibleJobs, type TargetCapacity, type CapacityRequest } from '#runtime/policy/balance/core/capacity.ts';
 import { BALANCE } from '#runtime/policy/balance/core/settings.ts';

@@ -1,5 +1,11 @@
 import test from 'ava';
-import { ENTRY_FIELDS, FIELD, type LoadMessage, messageBytes, OFFER } from '#runtime/common/model/load-message.ts';
+import {
+  ENTRY_FIELDS,
+  FIELD,
+  type LoadMessage,
+  messageBytes,
+  OFFER,
+} from '#runtime/common/model/member/load-message.ts';
 import { decodeLoad, encodeLoad, type HandleBook } from '#runtime/policy/balance/wire/datagram.ts';
 
 const book: HandleBook = {

@@ -1,7 +1,7 @@
 // `plumpos off` and `plumpos reboot` over several nodes, each of which decides with the real rules.
 import test from 'ava';
-import type { NodeView } from '#runtime/common/model/member.ts';
-import { POWER_CALLS, type PowerRequest, type Risk } from '#runtime/common/model/power.ts';
+import type { NodeView } from '#runtime/common/model/member/member.ts';
+import { POWER_CALLS, type PowerRequest, type Risk } from '#runtime/common/model/member/power.ts';
 import { type Belongings, NodePower } from '#runtime/policy/power/core/node-power.ts';
 import { switchNodes } from '#runtime/policy/power/core/switch-nodes.ts';
 import { VirtualClock } from '../../../../helpers/virtual-clock.ts';

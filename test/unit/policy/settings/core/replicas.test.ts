@@ -2,7 +2,7 @@ import test from 'ava';
 import { ReplicaStore } from '#runtime/policy/settings/core/replica-store.ts';
 import { replicaHolders } from '#runtime/policy/settings/core/replica-holders.ts';
 import { untouched, withReplica, withSet } from '#runtime/policy/settings/core/own-replica.ts';
-import type { SettingsReplica } from '#runtime/common/model/settings-replica.ts';
+import type { SettingsReplica } from '#runtime/common/model/member/settings-replica.ts';
 
 const MAC = '52:54:00:00:00:01';
 const replica = (version: number, boot: string, settings: object): SettingsReplica => {

@@ -1,10 +1,14 @@
 import { PassThrough, Readable } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
 import test from 'ava';
-import { ArgumentLists, type ListOptions, splitCommandLine } from '#runtime/tools/commands/batch/argument-lists.ts';
-import { CommandTemplate } from '#runtime/tools/commands/batch/command-template.ts';
+import {
+  ArgumentLists,
+  type ListOptions,
+  splitCommandLine,
+} from '#runtime/tools/commands/batch/input/argument-lists.ts';
+import { CommandTemplate } from '#runtime/tools/commands/batch/shell/command-template.ts';
 import { toLongOptions } from '#runtime/tools/commands/batch/gnu-spellings.ts';
-import { LineReader } from '#runtime/tools/commands/batch/line-reader.ts';
+import { LineReader } from '#runtime/tools/commands/batch/input/line-reader.ts';
 
 const LISTS = { delimiter: '\n', colsep: undefined, csv: false, header: false, trim: undefined, link: false } as const;
 const NOTATION = { replace: undefined, appends: true, quote: false, repeatsWords: false };

@@ -5,7 +5,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
 import { runLoops } from '#runtime/tools/commands/prove/run-loops.ts';
 import type { ClusterEvent } from '#runtime/common/model/event.ts';
-import type { JobView } from '#runtime/common/model/job.ts';
+import type { JobView } from '#runtime/common/model/job/job.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'plumpos-prove-'));
 /** A stand-in for `plumpos run` that runs the program locally. */

@@ -9,7 +9,7 @@ import { reportHtml } from '#runtime/tools/commands/stress/report.ts';
 import type { StressResult } from '#runtime/tools/commands/stress/result.ts';
 import { checkUser } from '#runtime/tools/commands/spawn-as.ts';
 import { stress } from '#runtime/tools/commands/stress/stress.ts';
-import type { MoveReport, WhyView } from '#runtime/common/model/job.ts';
+import type { MoveReport, WhyView } from '#runtime/common/model/job/job.ts';
 import { encodeJoinCode } from '#runtime/common/model/join-code.ts';
 import { nativePrograms } from '../../../../helpers/member-programs.ts';
 import { stressNode, stressPlan } from '../../../../helpers/stress-plan.ts';

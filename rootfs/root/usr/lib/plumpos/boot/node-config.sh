@@ -1,4 +1,4 @@
-# Writes the agent's NodeConfig (node-runtime/common/model/node-config.ts) from the image's configuration and the kernel
+# Writes the agent's NodeConfig (node-runtime/common/model/member/node-config.ts) from the image's configuration and the kernel
 # command line. The command line takes precedence, because the last duplicate key in the JSON wins.
 
 # json TEXT: prints TEXT as a JSON string. The kernel command line contains no control characters.

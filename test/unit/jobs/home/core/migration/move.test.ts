@@ -1,6 +1,6 @@
 // Migrations without faults in a simulated cluster, and the CPU and mount conditions that prevent one.
 import test from 'ava';
-import type { MoveReport } from '#runtime/common/model/job.ts';
+import type { MoveReport } from '#runtime/common/model/job/job.ts';
 import { MoveRoom } from '../../../../../helpers/move-room/move-room.ts';
 
 for (const [from, to] of [

@@ -1,6 +1,6 @@
 // How a home answers a balancer's request to migrate a job, and which member it blames for a failure.
 import test from 'ava';
-import type { GuestRef } from '#runtime/common/model/guest.ts';
+import type { GuestRef } from '#runtime/common/model/job/guest.ts';
 import type { Job } from '#runtime/jobs/job/core/job.ts';
 import { MoveRoom } from '../../../../../helpers/move-room/move-room.ts';
 

@@ -1,7 +1,7 @@
 // A job that its guard holds on an older CPU, in a simulated cluster.
 import test from 'ava';
 import { endOf } from '#runtime/jobs/job/core/job-state.ts';
-import type { Hold } from '#runtime/common/model/guest.ts';
+import type { Hold } from '#runtime/common/model/job/guest.ts';
 import { MoveRoom } from '../../../../../helpers/move-room/move-room.ts';
 
 /** A job on n1 has met an illegal instruction. n1 and n2 lack a feature of home. */

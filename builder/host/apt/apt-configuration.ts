@@ -1,0 +1,44 @@
+// Writes the configuration of a private apt root.
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { type AptSource, type ArchiveKind, formatDeb822 } from '../../formats/apt-sources.ts';
+
+/** Writes apt.conf, the sources and an empty package database into the directory of an apt root. */
+export async function writeAptConfiguration(
+  directory: string,
+  sources: readonly AptSource[],
+  kind: ArchiveKind,
+  foreign?: string,
+): Promise<void> {
+  const quotedPath = (part: string) => JSON.stringify(path.join(directory, part));
+  await writeFile(path.join(directory, 'status'), '');
+  const stanzas = sources.map((source) => formatDeb822(source, kind));
+  await writeFile(path.join(directory, 'etc/plumpos.sources'), stanzas.join('\n'));
+  // Disable the host's hooks, which would act on the host. Its other settings (proxies, certificates) are inherited.
+  const lines = [
+    '#clear APT::Update::Pre-Invoke;',
+    '#clear APT::Update::Post-Invoke;',
+    '#clear APT::Update::Post-Invoke-Success;',
+    '#clear DPkg::Post-Invoke;',
+    '#clear APT::Default-Release;',
+    `Dir::State ${quotedPath('')};`,
+    `Dir::State::status ${quotedPath('status')};`,
+    `Dir::State::lists ${quotedPath('lists')};`,
+    `Dir::Cache ${quotedPath('')};`,
+    `Dir::Cache::archives ${quotedPath('archives')};`,
+    `Dir::Etc::sourcelist ${quotedPath('etc/plumpos.sources')};`,
+    'Dir::Etc::sourceparts "-";',
+    'Dir::Etc::preferences "-";',
+    'Dir::Etc::preferencesparts "-";',
+    'APT::Architecture "amd64";',
+    '#clear APT::Architectures;',
+    `APT::Architectures { "amd64"; ${foreign === undefined ? '' : `"${foreign}"; `}};`,
+    'APT::Sandbox::User "";',
+    'APT::Install-Suggests "false";',
+    'Acquire::ForceHash "sha256";',
+    'Acquire::Languages "none";',
+    'Acquire::Retries "3";',
+    'Debug::NoLocking "true";',
+  ];
+  await writeFile(path.join(directory, 'etc/apt.conf'), `${lines.join('\n')}\n`);
+}

@@ -1,0 +1,60 @@
+// Applies the user's placement options (`--on`, `--only`, `--not` and `--same-cpu`) to a job.
+import { barOn } from '../batch/batch-bars.ts';
+import type { HomeDeps } from '../home-deps.ts';
+import { maskAllows, maskText } from '../job-mask.ts';
+import type { Job } from '../../../job/core/job.ts';
+import { isLiving } from '../../../../common/model/member/member.ts';
+import { sameCpuBlocker } from '../../../../common/model/cpu/same-cpu.ts';
+
+type Home = Pick<HomeDeps, 'members' | 'self'>;
+
+/** Whether the user's options allow the job on this member. Home is treated like any other member. */
+export function mayBeOn(home: Home, job: Pick<Job, 'options'>, overlay: string): boolean {
+  return isRequested(home, job, overlay) && unlikeCpuBlocker(home, job, overlay) === undefined;
+}
+
+function isRequested(home: Home, job: Pick<Job, 'options'>, overlay: string): boolean {
+  const { where } = job.options;
+  if (typeof where === 'object' && !where.includes(overlay)) return false;
+  return maskBlocker(home, job, overlay) === undefined;
+}
+
+/** Whether the user named the hosts with `--on`, or excluded home with a mask. Such a job has no fallback to home. */
+export function isSentAway(home: Home, job: Pick<Job, 'options'>): boolean {
+  const { where } = job.options;
+  return typeof where === 'object' || (where === 'best' && !mayBeOn(home, job, home.self));
+}
+
+/** The reason why the job may not migrate to this member, whatever its load is, or undefined if it may. */
+export function moveBlocker(home: Home, job: Job, overlay: string): string | undefined {
+  return maskBlocker(home, job, overlay) ?? unlikeCpuBlocker(home, job, overlay) ?? batchBlocker(home, job, overlay);
+}
+
+function batchBlocker(home: Home, { batchBars }: Job, overlay: string): string | undefined {
+  const member = batchBars && home.members().find((view) => view.overlay === overlay);
+  const bar = member && barOn(member, batchBars);
+  return bar && `in a job of its batch on a CPU like that of ${member?.name}, ${bar.cause}`;
+}
+
+/** The reasons why `--same-cpu` excludes living members that the other options allow. */
+export function unlikeCpuReasons(home: Home, job: Pick<Job, 'options'>): string[] {
+  if (job.options.sameCpu !== true) return [];
+  const requested = home.members().filter((member) => isLiving(member) && isRequested(home, job, member.overlay));
+  return requested.flatMap(({ overlay }) => unlikeCpuBlocker(home, job, overlay) ?? []);
+}
+
+function unlikeCpuBlocker(home: Home, { options }: Pick<Job, 'options'>, overlay: string): string | undefined {
+  if (options.sameCpu !== true || overlay === home.self) return undefined;
+  const all = home.members();
+  const [own, member] = [home.self, overlay].map((address) => all.find((view) => view.overlay === address));
+  return member === undefined ? `--same-cpu: the CPU of ${overlay} is unknown` : sameCpuBlocker(own, member);
+}
+
+/** The reason why the job's mask excludes this member, or undefined if it does not. */
+export function maskBlocker({ members }: Home, { options: { mask } }: Pick<Job, 'options'>, overlay: string) {
+  if (mask?.filter !== true) return undefined;
+  const all = members();
+  const member = all.find((candidate) => candidate.overlay === overlay);
+  if (maskAllows(mask, member?.number)) return undefined;
+  return `its mask (${maskText(mask, all)}) keeps it from ${member?.name ?? overlay}`;
+}

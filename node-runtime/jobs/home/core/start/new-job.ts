@@ -1,0 +1,66 @@
+// Creates the record of a job from a start request.
+import type { UnfollowedMount } from '../../../../common/model/job/guest-ops.ts';
+import type { JobSpec } from '../../../../common/model/job/job-spec.ts';
+import type { HomeDeps } from '../home-deps.ts';
+import type { JobTable } from '../job-table.ts';
+import type { Deputy, Job, JobOptions } from '../../../job/core/job.ts';
+import { type JobUsage, NO_USAGE } from '../../../job/core/job-usage.ts';
+import type { Lane } from './lanes.ts';
+import { pinnedReasons, staysHome } from './placement.ts';
+
+type Deps = Pick<HomeDeps, 'self' | 'clock' | 'newToken'> & { readonly table: JobTable };
+
+/** A user's request to run a program. */
+export interface StartRequest {
+  readonly deputy: Deputy;
+  /** Home adds the network: the job gets its own address unless `hostNetwork` is set. */
+  readonly spec: Omit<JobSpec, 'network' | 'stays'>;
+  /** The mounts that the job uses and that are not served, each with the reason. */
+  readonly used: readonly UnfollowedMount[];
+  readonly hostNetwork: boolean;
+  readonly options: JobOptions;
+  /** The job does not wait for a free CPU: it has `--now`, or a user waits at its terminal. */
+  readonly now?: boolean;
+  /** The `deputy` is an ordinary process that is to be captured, and the spec names its placeholder. */
+  readonly isCapture?: boolean;
+  /** For `plumpos resume`: the address that the job had, to which its sockets may be bound, and what it has used. */
+  readonly address?: string;
+  readonly usedMs?: number;
+  readonly usage?: JobUsage;
+  /** The PID of its batch's previous try at the job. */
+  readonly retryOf?: number | undefined;
+  /** When the deputy first sent the request, perhaps to an earlier agent, on the wall clock. */
+  readonly askedAt?: number | undefined;
+  /** Aborts if the deputy disconnects. */
+  readonly withdrawn: AbortSignal;
+  /** Called if the `jobs` limit holds the request back, with the number of requests ahead of it. */
+  onQueued(ahead: number): void;
+  /** Called whenever the request has to wait, for that limit or for a CPU. */
+  onWait?(): void;
+  /** Called when the job has its turn. The job is created only once the result has resolved. */
+  readonly confirm?: (() => Promise<unknown>) | undefined;
+  /** Called before the program can run. */
+  onStart?(): void;
+}
+
+/** Returns a job that has no host yet. @param address allocates an IP address for it, unless it gets the lane's */
+export function newJob(
+  { table, newToken, clock, self }: Deps,
+  { deputy, spec: requested, used, hostNetwork, options, isCapture, usedMs = 0, usage = NO_USAGE }: StartRequest,
+  address: () => string,
+  lane?: Pick<Lane, 'id' | 'address'>,
+): Job {
+  const network = hostNetwork ? 'host' : { address: lane?.address ?? address() };
+  const pinned = pinnedReasons({ ...requested, network }, options.nomig, used);
+  const spec: JobSpec = {
+    ...requested,
+    network,
+    stays: staysHome(pinned, options.where),
+  };
+  let id = lane?.id ?? newToken().slice(0, 8);
+  while (table.get(id) !== undefined) id = newToken().slice(0, 8);
+  const origin = isCapture === true ? 'capture' : options.resumes === undefined ? 'new' : 'checkpoint';
+  const noHost = { host: self, local: true, generation: 0, lastGeneration: 0, token: '', cpuFlags: [] };
+  const history = { startedAt: clock.wall(), moves: 0, usedMs, usage, staleCopies: [], signals: [] };
+  return { id, deputy, spec, options, pinned, state: { name: 'unplaced', origin }, ...noHost, ...history };
+}

@@ -1,0 +1,329 @@
+/* The client of the agent's run socket: requests a job, with retries, and reports its exit status. */
+#define _GNU_SOURCE
+#include "ask.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include "native/channel-table.h"
+#include "native/clock.h"
+#include "native/io.h"
+#include "native/records.h"
+#include "native/unix.h"
+#include "batch-report.h"
+#include "inner.h"
+#include "../io/log-sync.h"
+#include "resume.h"
+#include "services.h"
+#include "start-signals.h"
+#include "../io/warnings.h"
+
+enum {
+	FAILED = 125, /* a failure of PlumpOS, not of the program */
+	MAX_RETRY_MS = 2000,
+	AGENT_ABSENT_MS = 60000,
+	NOTICE_AFTER_MS = 2000, /* a restart of the agent takes less than this */
+	MAX_DEFAULTS_BYTES = 1 << 16,
+	MAX_LINE = 8448, /* holds a path as hexadecimal digits */
+};
+
+/* Uses MSG_NOSIGNAL, so that an agent that disconnects does not kill us with SIGPIPE. */
+static int send_all(int fd, const void *bytes, size_t length)
+{
+	const unsigned char *next = bytes;
+	while (length > 0) {
+		ssize_t n = send(fd, next, length, MSG_NOSIGNAL);
+		if (n <= 0 && !(n < 0 && errno == EINTR))
+			return -1;
+		next += n > 0 ? n : 0;
+		length -= n > 0 ? (size_t)n : 0;
+	}
+	return 0;
+}
+
+static int send_request(int fd, const struct text *request)
+{
+	unsigned char head[4];
+	put_u32le(head, (uint32_t)request->length);
+	return send_all(fd, head, sizeof head) < 0 ? -1 : send_all(fd, request->bytes, request->length);
+}
+
+/* Reads one line without its newline. Returns -1 if the agent is gone or the line is too long. */
+static int read_line(int fd, char *line)
+{
+	for (int length = 0; length < MAX_LINE; length++) {
+		if (read_some(fd, line + length, 1) != 1)
+			return -1;
+		if (line[length] == '\n') {
+			line[length] = 0;
+			return length;
+		}
+	}
+	return -1;
+}
+
+static int parse_job(struct job *job, char *text)
+{
+	char *token = cut_at(text, ' ');
+	if (token == NULL || strlen(text) >= sizeof job->id || strlen(token) >= sizeof job->token)
+		return -1;
+	strcpy(job->id, text);
+	strcpy(job->token, token);
+	return 0;
+}
+
+static int report_failure(char *text)
+{
+	char *message = cut_at(text, ' ');
+	long status = read_number(text, 255);
+	if (message != NULL && *message != 0)
+		fprintf(stderr, "plumpos run: %s\n", message);
+	batch_report_failure(message);
+	if (status > FAILED) /* the program's exec has failed, which is its result */
+		batch_report("started", 1);
+	return status < 1 ? FAILED : (int)status;
+}
+
+/* Stays silent if stderr is a file that the job will write at the earlier offset. */
+static void print_notice(const char *text)
+{
+	if (lseek(STDERR_FILENO, 0, SEEK_CUR) < 0 || fcntl(STDERR_FILENO, F_GETFL) & O_APPEND)
+		fprintf(stderr, "plumpos run: %s\n", text);
+}
+
+static void begin_waiting(const struct job *job)
+{
+	start_signals_queue();
+	if (job->on_wait != NULL)
+		job->on_wait(job->context);
+}
+
+/* Reads lines up to the result. Returns 0 and the job, an exit status, or -1 if the agent disconnected first. */
+static int read_result(int fd, struct job *job)
+{
+	char line[MAX_LINE];
+	for (start_signals_wait(fd, -1); read_line(fd, line) >= 0; start_signals_wait(fd, -1)) {
+		char *text = cut_at(line, ' ');
+		if (text == NULL)
+			text = line + strlen(line);
+		if (strcmp(line, "ok") == 0)
+			return parse_job(job, text) < 0 ? FAILED : 0;
+		if (strcmp(line, "fail") == 0)
+			return report_failure(text);
+		if (strcmp(line, "output") == 0)
+			resume_open_output(&job->resumed, text);
+		else if (strcmp(line, "note") == 0 && job->resumed.is_set) /* the job does not write to our stderr file */
+			fprintf(stderr, "plumpos resume: %s\n", text);
+		else if (strcmp(line, "starting") == 0)
+			start_signals_hold();
+		else if (strcmp(line, "entered") == 0)
+			batch_report("entered", 1);
+		else if (strcmp(line, "confirm") == 0 && batch_await_confirmation()) {
+			log_sync_open();
+			send_all(fd, "\n", 1);
+		} else if (strcmp(line, "warning") == 0)
+			warnings_raise(text);
+		else if (strcmp(line, "rewind") == 0)
+			job->can_rewind = 1;
+		else if (strcmp(line, "resumed") == 0)
+			resume_describe(&job->resumed, text);
+		else if (strcmp(line, "option") == 0)
+			services_option(text);
+		else if (strcmp(line, "queued") == 0 || strcmp(line, "note") == 0)
+			print_notice(text);
+		else if (strcmp(line, "waiting") == 0)
+			begin_waiting(job);
+	}
+	return -1;
+}
+
+/*
+ * Makes one attempt and returns 0, an exit status, ASK_NO_AGENT, or -1 to retry. Once `asked` is set, the job may have
+ * started.
+ */
+static int ask_once(const struct text *request, struct job *job, int *asked)
+{
+	int fd = unix_connect(inner_run_socket(), 0);
+	int error = errno;
+	if (fd < 0)
+		return error == EACCES || (error != ECONNREFUSED && !inner_is_active() && access(RUN_DIR, F_OK) < 0) ? ASK_NO_AGENT : -1;
+	*asked = 1;
+	int status = send_request(fd, request) == 0 ? read_result(fd, job) : -1;
+	close(fd);
+	return status;
+}
+
+/* Reporting an unknown outcome is better than risking a second start of the program. */
+static int report_unknown_outcome(void)
+{
+	fprintf(stderr,
+	        "plumpos run: the agent disconnected during the start: the program may or may not have started\n");
+	batch_report("home-gone", 1);
+	return FAILED;
+}
+
+/* Retrying is safe: a restarted agent recognises us by our pid and answers with the existing job. */
+static int ask_with_retries(const struct text *request, struct job *job, int keep_trying)
+{
+	int asked = 0, pause = 200;
+	for (int waited = 0; waited < AGENT_ABSENT_MS; waited += pause, pause = 2 * pause < MAX_RETRY_MS ? 2 * pause : MAX_RETRY_MS) {
+		int status = ask_once(request, job, &asked);
+		if (status != -1)
+			return status == ASK_NO_AGENT && asked ? report_unknown_outcome() : status;
+		if (waited < NOTICE_AFTER_MS && waited + pause >= NOTICE_AFTER_MS) {
+			if (!keep_trying && !asked)
+				break;
+			print_notice("waiting for the PlumpOS agent of this machine");
+		}
+		start_signals_wait(-1, pause);
+	}
+	return asked ? report_unknown_outcome() : ASK_NO_AGENT;
+}
+
+int ask_run(const struct text *request, struct job *job, int keep_trying)
+{
+	start_signals_open();
+	int status = ask_with_retries(request, job, keep_trying);
+	if (status == 0)
+		batch_report("started", 1);
+	start_signals_close(status == 0);
+	return status;
+}
+
+int ask_to_be_outer(void)
+{
+	static const char verb[] = "verb=outer";
+	const struct text request = { .bytes = (char *)verb, .length = sizeof verb };
+	char line[MAX_LINE];
+	for (int waited = 0; waited < AGENT_ABSENT_MS && inner_has_sockets(); waited += MAX_RETRY_MS) {
+		int fd = unix_connect(INNER_RUN_SOCKET, 0);
+		int is_answered = fd >= 0 && send_request(fd, &request) == 0 && read_line(fd, line) >= 0;
+		if (fd >= 0)
+			close(fd);
+		if (is_answered)
+			return strncmp(line, "ok", 2) == 0;
+		pause_ms(MAX_RETRY_MS);
+	}
+	return 0;
+}
+
+char *ask_defaults(const char *text, size_t *length)
+{
+	static const char head[] = "verb=config\0text=";
+	struct text request = { 0 };
+	text_add(&request, head, sizeof head - 1);
+	text_add(&request, text, strlen(text) + 1);
+	int fd = request.failed ? -1 : unix_connect(inner_run_socket(), 0);
+	char *answer = fd < 0 || send_request(fd, &request) < 0 ? NULL : read_whole(fd, MAX_DEFAULTS_BYTES, length);
+	if (fd >= 0)
+		close(fd);
+	free(request.bytes);
+	return answer;
+}
+
+int no_agent(void)
+{
+	batch_report("home-gone", 1);
+	if (access(RUN_SOCKET, W_OK) < 0 && errno == EACCES) {
+		fprintf(stderr, "plumpos: " RUN_SOCKET " may not be opened by this user (PLUMP_DENIED)\n  ls -ld " RUN_DIR ": others must be able to enter it (mode 755)\n");
+		return FAILED;
+	}
+	fprintf(stderr, "plumpos: no PlumpOS agent runs on this machine (PLUMP_NO_AGENT)\n  'sudo plumpos join' makes this machine a member\n");
+	return FAILED;
+}
+
+static int is_handed_over;
+static unsigned long long used_cpu_ms, used_resident_kb;
+
+void ask_note_usage(unsigned long long cpu_ms, unsigned long long resident_kb)
+{
+	used_cpu_ms = cpu_ms;
+	used_resident_kb = resident_kb;
+}
+
+static void report_end(const struct job *job, int wait_status, int is_outlived, int keep_trying)
+{
+	struct text request = { 0 };
+	char line[MAX_LINE], usage[MAX_LINE];
+	text_record(&request, "verb=ended");
+	text_record(&request, "id=%s", job->id);
+	text_record(&request, "token=%s", job->token);
+	text_record(&request, "status=%d", wait_status);
+	if (used_resident_kb > 0)
+		text_record(&request, "usage=%llu %llu", used_cpu_ms, used_resident_kb);
+	if (is_outlived)
+		text_record(&request, "outlived=1");
+	for (int tries = keep_trying ? 150 : 1; tries > 0; tries--) {
+		int fd = unix_connect(inner_run_socket(), 0);
+		int answered = fd >= 0 && send_request(fd, &request) == 0 && read_line(fd, line) >= 0;
+		if (answered && read_line(fd, usage) >= 0 && strncmp(usage, "usage ", 6) == 0)
+			batch_report_text("usage", usage + 6);
+		if (fd >= 0)
+			close(fd);
+		/* The answer may carry advice about the job's status. */
+		if (answered && strncmp(line, "ok ", 3) == 0 && line[3] != 0)
+			fprintf(stderr, "plumpos run: %s\n", line + 3);
+		if (answered || tries == 1)
+			break;
+		pause_ms(MAX_RETRY_MS);
+	}
+	free(request.bytes);
+}
+
+void ask_ended(const struct job *job, int wait_status, int keep_trying)
+{
+	if (!is_handed_over)
+		report_end(job, wait_status, 0, keep_trying);
+}
+
+void ask_outlived(const struct job *job, int wait_status)
+{
+	report_end(job, wait_status, 1, 1);
+}
+
+/* Sends the request with `verb=progress`, frees it, and reads the answer. Returns -1 if none arrives in time. */
+static int ask_progress(const struct job *job, struct text *request, char *line, long timeout_s)
+{
+	text_record(request, "verb=progress");
+	text_record(request, "id=%s", job->id);
+	text_record(request, "token=%s", job->token);
+	int fd = unix_connect(inner_run_socket(), 0);
+	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){ .tv_sec = timeout_s }, sizeof(struct timeval));
+	int result = fd < 0 || send_request(fd, request) < 0 || read_line(fd, line) < 0 ? -1 : 0;
+	if (fd >= 0)
+		close(fd);
+	free(request->bytes);
+	return result;
+}
+
+int ask_generations(const struct job *job, struct generations *generations)
+{
+	char line[MAX_LINE];
+	if (ask_progress(job, &(struct text){ 0 }, line, 1) < 0)
+		return -1;
+	return sscanf(line, "ok %lld %lld", &generations->saved, &generations->last) == 2 ? 0 : -1;
+}
+
+void ask_delivered(const struct job *job)
+{
+	char line[MAX_LINE];
+	for (int waited = 0; waited < AGENT_ABSENT_MS; waited += MAX_RETRY_MS) {
+		struct text request = { 0 };
+		for (int i = CHANNEL_OUT; i <= CHANNEL_SCREEN; i++)
+			text_record(&request, "delivered=%llu", (unsigned long long)sinks[i].taken);
+		if (ask_progress(job, &request, line, AGENT_ABSENT_MS / 1000) == 0)
+			return;
+		pause_ms(MAX_RETRY_MS);
+	}
+}
+
+void ask_hand_over(void)
+{
+	is_handed_over = 1;
+}

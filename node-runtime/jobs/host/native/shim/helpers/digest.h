@@ -1,0 +1,14 @@
+/* Tells whether the contents of a file are still the same. */
+#ifndef SHIM_DIGEST_H
+#define SHIM_DIGEST_H
+
+#include "../spec.h"
+
+/*
+ * Reads each arg=SIZE:LIMIT:PATH as the job's user, and prints the checksum of its first SIZE bytes, or `-` if they
+ * cannot be read. If SIZE exceeds LIMIT, evenly spaced samples of about LIMIT bytes count, with the first and the last
+ * byte.
+ */
+int digest_files(struct spec *spec, char **args);
+
+#endif

@@ -1,0 +1,112 @@
+// Reads a task's credentials, namespaces and open files from /proc.
+import { readdirSync, readlinkSync, statSync } from 'node:fs';
+import type { TaskStatus } from '../../../common/model/job/task.ts';
+import { readBytes, readText } from '../files/read-text.ts';
+
+/** The namespace types, by their names in /proc/PID/ns. */
+const NAMESPACES = ['net', 'mnt', 'pid', 'ipc', 'uts', 'user'] as const;
+export type Namespaces = Readonly<Record<(typeof NAMESPACES)[number], string>>;
+
+/** Returns undefined if the process has exited. */
+export function readTask(hostPid: number): TaskStatus | undefined {
+  try {
+    return parseStatus(hostPid, readBytes(`/proc/${hostPid}/status`));
+  } catch {
+    return undefined;
+  }
+}
+
+/** Parses the text of /proc/PID/status. */
+export function parseStatus(hostPid: number, text: string): TaskStatus {
+  const field = (name: string) => new RegExp(`^${name}:[ \\t]*(.*)$`, 'm').exec(text)?.[1] ?? '';
+  const numbers = (name: string) => field(name).split(/\s+/).filter(Boolean).map(Number);
+  return {
+    hostPid,
+    pid: numbers('NSpid').at(-1) ?? hostPid,
+    name: field('Name'),
+    state: field('State').charAt(0),
+    tracer: Number(field('TracerPid')),
+    uids: numbers('Uid'),
+    gids: numbers('Gid'),
+    groups: numbers('Groups'),
+    noNewPrivileges: field('NoNewPrivs') === '1',
+    filtered: field('Seccomp') === '2',
+    capabilities: ['CapInh', 'CapPrm', 'CapEff', 'CapBnd', 'CapAmb'].map(field),
+  };
+}
+
+export function readNamespaces(pid: number | 'self'): Namespaces {
+  return Object.fromEntries(NAMESPACES.map((name) => [name, link(`/proc/${pid}/ns/${name}`)])) as Namespaces;
+}
+
+/** The inode of a namespace file. Tasks in that namespace show it as `net:[INODE]`. */
+export function namespaceInode(file: string): number {
+  return statSync(file).ino;
+}
+
+/** Returns each descriptor with its link target, such as `/tmp/x`, `socket:[123]` or `anon_inode:[io_uring]`. */
+export function readDescriptors(pid: number): { readonly fd: number; readonly target: string }[] {
+  return names(`/proc/${pid}/fd`).map((name) => ({ fd: Number(name), target: readDescriptor(pid, Number(name)) }));
+}
+
+/** Returns the link target of a descriptor, or '' if it is closed. */
+export function readDescriptor(pid: number, fd: number): string {
+  return link(`/proc/${pid}/fd/${fd}`);
+}
+
+/** Reading more descriptors than this would block the agent for longer than it takes to start a helper program. */
+const MAX_LOCK_CHECKS = 64;
+
+/** Returns false only if it is certain that none of these stopped tasks holds a file lock or a lease. */
+export function mayHoldLocks(pids: readonly number[]): boolean {
+  if (pids.length > MAX_LOCK_CHECKS) return true;
+  const files = pids.flatMap((pid) => names(`/proc/${pid}/fdinfo`).map((fd) => `/proc/${pid}/fdinfo/${fd}`));
+  return files.length > MAX_LOCK_CHECKS || files.map(readText).some((text) => text === '' || /^lock:/m.test(text));
+}
+
+/** Returns a task's working directory. The path of a deleted directory ends in ` (deleted)`. */
+export function readWorkingDirectory(pid: number): string {
+  return link(`/proc/${pid}/cwd`);
+}
+
+/** Returns a task's root directory, as a path inside the job. */
+export function readRootDirectory(pid: number): string {
+  return link(`/proc/${pid}/root`);
+}
+
+/** Returns the sorted, unique paths inside the job of a task's open files, mapped files and directories. */
+export function readHeldPaths(pid: number): string[] {
+  const descriptors = readDescriptors(pid).map(({ target }) => target);
+  const mapped = names(`/proc/${pid}/map_files`).map((name) => link(`/proc/${pid}/map_files/${name}`));
+  return [...new Set([...descriptors, ...mapped, ...readOwnPaths(pid)])]
+    .filter((path) => path.startsWith('/'))
+    .toSorted();
+}
+
+/** Returns a task's executable, working directory and root directory. */
+export function readOwnPaths(pid: number): string[] {
+  return ['exe', 'cwd', 'root'].map((name) => link(`/proc/${pid}/${name}`));
+}
+
+/** Maps each file that a task holds without a descriptor to one of its links below /proc/PID. */
+export function readFileLinks(pid: number): Map<string, string> {
+  const links = [...names(`/proc/${pid}/map_files`).map((range) => `map_files/${range}`), 'exe', 'cwd', 'root'];
+  return new Map(links.map((name) => [link(`/proc/${pid}/${name}`), name]));
+}
+
+function names(directory: string): string[] {
+  try {
+    return readdirSync(directory);
+  } catch {
+    return [];
+  }
+}
+
+function link(file: string): string {
+  try {
+    return readlinkSync(file, 'latin1');
+  } catch {
+    // The link disappeared after it was listed.
+    return '';
+  }
+}

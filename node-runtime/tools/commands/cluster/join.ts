@@ -1,0 +1,121 @@
+// `plumpos join` makes this PC a member, upgrades a head, or rejoins a node.
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import { EXIT, PlumpError } from '../../../common/base/errors.ts';
+import { readLine } from '../../../common/base/read-line.ts';
+import { defineVerb, type Io } from '../../../common/cli/verb.ts';
+import { agentAnswers, agentClient } from '../../client/agent-client.ts';
+import { decodeJoinCode, encodeJoinCode } from '../../../common/model/join-code.ts';
+import { migrationText } from '../../../common/display/migration-text.ts';
+import { lanPorts } from '../../../common/model/net/ports.ts';
+import { PATHS } from '../../../common/model/paths.ts';
+import { readKeyFile, readKeyFileIn } from '../../../system/linux/files/key-file.ts';
+import { parsePeers } from '../../../common/model/net/peers.ts';
+import { reachPeers, waitJoined, waitMigrationTested } from './wait-joined.ts';
+
+const OPTIONS = {
+  key: { type: 'string', value: 'FILE', help: 'key file (default: ./cluster.key)' },
+  code: { type: 'string', value: 'CODE', help: "join code from 'plumpos key show'; '-' reads it from standard input" },
+  name: { type: 'string', value: 'NAME', help: 'name in the cluster (default: the host name)' },
+  peer: { type: 'list', value: 'ADDRESS', help: 'a member on another network, through which all others are found' },
+  'no-peer': { type: 'flag', noEnvironment: true, help: 'forget the addresses of --peer' },
+  json: { type: 'flag', help: "print the member's status afterwards, like 'plumpos status --json'" },
+  wait: { type: 'integer', value: 'SECONDS', min: 1, default: 60, help: 'stop waiting for the join after this time' },
+} as const;
+
+export const joinVerb = defineVerb({
+  name: 'join',
+  group: 'Cluster',
+  summary: 'make this PC a member, upgrade it, or rejoin a node that left',
+  details: `\
+An ordinary Debian PC becomes a head: the home of its users' jobs, which takes no guests by default. The join
+adds only files in /usr/lib/plumpos and /var/lib/plumpos, links in /usr/local (bin, completion, man) and three systemd
+units; 'plumpos leave' removes them. When run from another build, join upgrades a head in place and keeps its key,
+settings and journal. It refuses to upgrade while jobs run. If the package plumpos.deb is installed, join uses its
+programs, and apt upgrades them.`,
+  examples: ['sudo plumpos join', 'sudo plumpos join --code - <code.txt', 'sudo plumpos join --peer 192.168.1.7'],
+  options: OPTIONS,
+  run: async ({ values, io, program }) => {
+    if (process.getuid?.() !== 0)
+      throw new PlumpError('PLUMP_DENIED', 'only root can join a cluster', { hint: 'sudo plumpos join' });
+    if (values.name !== undefined && !/^[A-Za-z0-9][A-Za-z0-9-]{0,62}$/.test(values.name))
+      throw new PlumpError('PLUMP_USAGE', `'${values.name}' is not a valid host name`);
+    const peers = peersOf(values.peer, values['no-peer']);
+    // '-' exists because a command line is visible to all users and is logged by sudo.
+    const code = values.code === '-' ? await readLine(io.signal) : values.code;
+    const secret = findSecret(values.key, code, io) ?? (await askForCode(io));
+    if (existsSync(PATHS.nodeConfig)) await rejoinNode(secret, io);
+    else {
+      const { joinAsHead } = await import('./join-head.ts');
+      await joinAsHead({ secret, name: values.name, mayBeMember: peers !== undefined, program, io });
+    }
+    if (peers !== undefined) await reachPeers(peers, values.wait, io);
+    return await reportJoined(values.wait, values.json, io);
+  },
+});
+
+/** Returns undefined if the addresses that this member has stored are to stay. */
+function peersOf(words: readonly string[], isNone: boolean): string[] | undefined {
+  if (isNone && words.length > 0) throw new PlumpError('PLUMP_USAGE', '--peer and --no-peer exclude each other');
+  return isNone || words.length > 0 ? parsePeers(words) : undefined;
+}
+
+/** Prompts for the code, if this PC has no key yet and the user is at a terminal. */
+async function askForCode(io: Io): Promise<Uint8Array | undefined> {
+  const isHead = existsSync(path.join(PATHS.headState, 'secret')) || existsSync(PATHS.nodeConfig);
+  if (isHead || !process.stdin.isTTY || !io.interactive) return undefined;
+  io.err("join code ('./plumpos key show' prints it where the image was built):");
+  const code = await readLine(io.signal);
+  return code === '' ? undefined : decodeJoinCode(code);
+}
+
+/** Returns undefined if neither a key nor a code was given and there is no ./cluster.key. */
+function findSecret(key: string | undefined, code: string | undefined, io: Io): Uint8Array | undefined {
+  if (key !== undefined && code !== undefined)
+    throw new PlumpError('PLUMP_USAGE', '--key and --code exclude each other');
+  if (code !== undefined) return decodeJoinCode(code);
+  if (key !== undefined) return readKeyFile(path.resolve(io.cwd, key));
+  return existsSync(path.join(io.cwd, 'cluster.key')) ? readKeyFileIn(io.cwd) : undefined;
+}
+
+/** Brings back a node that left its cluster, or moves it to another one. */
+async function rejoinNode(secret: Uint8Array | undefined, io: Io): Promise<void> {
+  if (!(await agentAnswers()))
+    throw new PlumpError('PLUMP_NO_AGENT', 'the agent of this node does not answer', {
+      hint: 'it restarts automatically',
+    });
+  const agent = agentClient();
+  io.err(`${(await agent.status()).name} joins`);
+  await agent.join(secret && encodeJoinCode(secret));
+}
+
+/** Warns about a blocking firewall. The port comes from the agent, which picks another if WireGuard's is in use. */
+async function adviseFirewall(io: Io): Promise<void> {
+  // The agent may be restarting. The join has succeeded anyway, so fall back to the default port.
+  const nodes = await agentClient()
+    .nodes()
+    .catch(() => []);
+  const self = nodes.find((node) => node.self);
+  const { blockingFirewall } = await import('../../../network/overlay/linux/firewall.ts');
+  const blocking = await blockingFirewall(lanPorts(self?.endpoints[0]?.port));
+  if (blocking === undefined) return;
+  io.err(`${blocking.text}: other members cannot reach it. To let them in:`);
+  io.err(`  ${blocking.command}`);
+}
+
+async function reportJoined(seconds: number, json: boolean, io: Io): Promise<number> {
+  const status = await waitMigrationTested(await waitJoined(seconds, io.signal), io.signal);
+  if (status.kind === 'head') await adviseFirewall(io);
+  const others = status.members - 1;
+  io.out(
+    json
+      ? `${JSON.stringify(status)}\n`
+      : `joined as ${status.name}: ${others === 0 ? 'no other member yet' : `${others} other member${others > 1 ? 's' : ''}`}\n`,
+  );
+  if (!json) {
+    if (status.migration) io.err(`migration ${migrationText(status.migration)}`);
+    io.err('next: plumpos nodes; plumpos run PROGRAM');
+    if (status.kind === 'head') io.err('this head takes no guests until you allow them: sudo plumpos ctl noblock');
+  }
+  return EXIT.done;
+}

@@ -1,0 +1,78 @@
+// `plumpos key` shows the cluster secret as a join code, creates a new one, or encrypts a file with it.
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import { pasteable } from '../../../common/cli/called.ts';
+import { EXIT, PlumpError } from '../../../common/base/errors.ts';
+import { defineVerb } from '../../../common/cli/verb.ts';
+import { decodeJoinCode, encodeJoinCode, SECRET_BYTES } from '../../../common/model/join-code.ts';
+import { PATHS } from '../../../common/model/paths.ts';
+import { readKeyFile, readKeyFileIfThere, writeKeyFile } from '../../../system/linux/files/key-file.ts';
+import { readNodeConfig } from '../../../system/linux/files/node-config-file.ts';
+
+export const keyVerb = defineVerb({
+  name: 'key',
+  group: 'Cluster',
+  summary: "show the cluster's join code, create a new key, or seal a file with it",
+  words: 'show|new|seal|unseal',
+  maxWords: 1,
+  details: `The key is ./cluster.key, which the first build creates. On a member, it is the key that the member joined
+with. Anyone who has the key can join the cluster. seal encrypts standard input with the key, so that an image
+can carry a secret, and unseal decrypts it on a member.`,
+  examples: ['plumpos key show', 'plumpos key new', 'plumpos key seal <munge.key >munge.key.sealed'],
+  options: {
+    file: { type: 'string', value: 'FILE', help: 'the key file (default: ./cluster.key)' },
+    json: { type: 'flag', help: 'print the code or the result as one JSON object' },
+  },
+  run: async ({ values, positionals, io }) => {
+    const given = values.file === undefined ? undefined : path.resolve(io.cwd, values.file);
+    const here = path.join(io.cwd, 'cluster.key');
+    if (positionals[0] === 'show') {
+      const code = encodeJoinCode(findKey(given, here));
+      io.out(values.json ? `${JSON.stringify({ code })}\n` : `${code}\n`);
+      return EXIT.done;
+    }
+    if (positionals[0] === 'new') {
+      const file = given ?? here;
+      const made = { file, replaced: makeKey(file, (line) => io.err(pasteable(line, io.env))) };
+      if (values.json) io.out(`${JSON.stringify(made)}\n`);
+      return EXIT.done;
+    }
+    if (positionals[0] === 'seal' || positionals[0] === 'unseal') {
+      await (await import('./key-seal.ts')).filterSealed(positionals[0], findKey(given, here));
+      return EXIT.done;
+    }
+    throw new PlumpError('PLUMP_USAGE', "key takes 'show', 'new', 'seal' or 'unseal'");
+  },
+});
+
+function findKey(given: string | undefined, here: string): Uint8Array {
+  if (given !== undefined) return readKeyFile(given);
+  const found =
+    readKeyFileIfThere(here) ??
+    readKeyFileIfThere(path.join(PATHS.headState, 'secret')) ??
+    readKeyFileIfThere(path.join(PATHS.run, 'secret')) ??
+    ofNode();
+  if (found !== undefined) return found;
+  throw new PlumpError('PLUMP_KEY', `there is no key: neither ${here} nor a cluster this machine joined`, {
+    hint: "the first 'plumpos build' creates a key, as does 'plumpos key new'; --file FILE selects another file",
+  });
+}
+
+/** Returns the key with which a node was booted. */
+function ofNode(): Uint8Array | undefined {
+  if (!existsSync(PATHS.nodeConfig)) return undefined;
+  const { join } = readNodeConfig(PATHS.nodeConfig);
+  return join === undefined ? undefined : decodeJoinCode(join);
+}
+
+/** @returns whether an existing key was replaced. */
+function makeKey(file: string, say: (line: string) => void): boolean {
+  const replaced = readKeyFileIfThere(file) !== undefined;
+  writeKeyFile(file, crypto.getRandomValues(new Uint8Array(SECRET_BYTES)));
+  say(`${file}: ${replaced ? 'replaced' : 'made'}. 'plumpos build' puts it on the medium.`);
+  if (replaced)
+    say(
+      'Members with the old key stay in their cluster. Boot nodes from the new medium; heads must leave and join again.',
+    );
+  return replaced;
+}

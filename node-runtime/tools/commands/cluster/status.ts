@@ -1,0 +1,74 @@
+// `plumpos status` shows this member's state and the checks that explain why it is alone.
+import path from 'node:path';
+import { withoutControls } from '../../../common/base/controls.ts';
+import { EXIT } from '../../../common/base/errors.ts';
+import { defineVerb } from '../../../common/cli/verb.ts';
+import { agentClient } from '../../client/agent-client.ts';
+import { numberText } from '../../../common/model/member/find-node.ts';
+import { migrationText } from '../../../common/display/migration-text.ts';
+import { nicStateText } from '../../../common/display/nic-text.ts';
+import type { NicStatus, Status } from '../../../common/model/member/status.ts';
+import { durationText } from '../../../common/base/duration.ts';
+import { tableText } from '../../../common/terminal/table.ts';
+
+export const statusVerb = defineVerb({
+  name: 'status',
+  group: 'Cluster',
+  summary: "show this member's state, and why it is alone if it is",
+  details: `The exit status is 3 if a check fails. docs/troubleshooting.md explains each check. A report has the
+versions, checks, settings, members, events and, for root, the agent's log. It works while the agent is down, too.`,
+  examples: ['plumpos status', 'plumpos status --json', 'sudo plumpos status --report report.json'],
+  options: {
+    json: { type: 'flag', help: 'print the status as one JSON object' },
+    report: { type: 'string', value: 'FILE', noEnvironment: true, help: 'write a bug report to this file instead' },
+  },
+  run: async ({ values, io, program }) => {
+    if (values.report !== undefined) {
+      const { readAgentLog, writeReport } = await import('../report/write-report.ts');
+      const file = path.resolve(io.cwd, values.report);
+      await writeReport(file, { agent: agentClient(io.signal), version: program.version, readLog: readAgentLog }, io);
+      if (values.json) io.out(`${JSON.stringify({ file })}\n`);
+      return EXIT.done;
+    }
+    const status = await agentClient().status();
+    io.out(values.json ? `${JSON.stringify(status)}\n` : statusText(status));
+    return status.checks.every(({ ok }) => ok) ? EXIT.done : EXIT.partly;
+  },
+});
+
+function statusText(status: Status): string {
+  const facts = [
+    ['name', `${status.name}${status.number > 0 ? `, number ${numberText(status.number)}` : ''}`],
+    ['phase', phaseText(status)],
+    ['members', String(status.members)],
+    ['kind', `${status.kind}, role ${status.role}`],
+    ['image', `${status.image}, PlumpOS ${status.version}`],
+    ['kernel', `${status.kernel}${status.secureBoot ? ', Secure Boot on' : ''}`],
+    ['overlay', status.overlay || '-'],
+    ['up', durationText(status.uptimeSeconds)],
+    ['speed', `${status.speed} (10000 = the reference CPU)`],
+    ...(status.temperatureC === undefined ? [] : [['temperature', `${status.temperatureC} C`]]),
+    ...(status.migration ? [['migration', migrationText(status.migration)]] : []),
+  ];
+  const nics = [['NIC', 'STATE', 'ADDRESS', 'SERVER', 'LEFT'], ...status.nics.map(nicRow)];
+  const checks = status.checks.map(({ name, ok, text }) => [ok ? 'ok' : 'NO', name, text]);
+  const unchecked = (status.unchecked ?? []).map(({ name, text }) => [
+    '?',
+    name,
+    `not checked: ${withoutControls(text)}`,
+  ]);
+  const parts = [tableText(facts), status.nics.length > 0 ? tableText(nics) : '', tableText([...checks, ...unchecked])];
+  return parts.filter((part) => part !== '').join('\n');
+}
+
+function phaseText({ phase, hasSecret }: Status): string {
+  if (phase === 'joined') return 'joined: in the cluster';
+  if (phase === 'left') return "left: 'plumpos join' brings it back";
+  return hasSecret ? `${phase}: not in the cluster` : `${phase}: in no cluster, for it has no secret`;
+}
+
+function nicRow(nic: NicStatus): string[] {
+  const address = nic.address === undefined ? '-' : `${nic.address}/${nic.prefix ?? 32}`;
+  const lease = nic.leftSeconds === undefined ? '-' : durationText(nic.leftSeconds);
+  return [nic.name, nicStateText(nic), address, nic.server ?? '-', lease];
+}

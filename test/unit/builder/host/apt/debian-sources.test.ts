@@ -1,0 +1,83 @@
+// Tests how the Debian archive is chosen from the environment and the host's apt sources.
+import { writeFileSync } from 'node:fs';
+import test, { type ExecutionContext } from 'ava';
+import type { PlumpError } from '#runtime/common/base/errors.ts';
+import { debianSources, environmentSources } from '#builder/host/apt/debian-sources.ts';
+import { folderWith } from '../../../../helpers/folder-with.ts';
+
+test('the suite, mirror and keyring are taken from the environment', (t) => {
+  const env = { PLUMPOS_SUITE: 'trixie', PLUMPOS_MIRROR: 'http://mirror.lan/debian', PLUMPOS_KEYRING: '/srv/our.gpg' };
+  const [source] = environmentSources(env, 'bookworm');
+  t.deepEqual(
+    [source?.uri, source?.suites, source?.fields['Signed-By']],
+    [env.PLUMPOS_MIRROR, ['trixie'], '/srv/our.gpg'],
+  );
+  const [own] = environmentSources({ ...env, PLUMPOS_SUITE: '' }, 'bookworm');
+  t.deepEqual(own?.suites, ['bookworm']);
+});
+
+test('a mirror is also asked for updates, and the security archive is beside it unless it is given', (t) => {
+  const companions = (mirror: string) =>
+    debianSources({ suite: 'trixie', mirror })
+      .slice(1)
+      .map(({ uri, suites, optional }) => `${uri} ${suites.join(' ')}${optional ? '?' : ''}`);
+  t.deepEqual(companions('http://a.lan/debian/'), [
+    'http://a.lan/debian/ trixie-updates?',
+    'http://a.lan/debian-security trixie-security?',
+  ]);
+  t.deepEqual(companions('http://a.lan'), ['http://a.lan trixie-updates?']);
+  t.is(companions('http://a.lan,http://b.lan/fixes')[1], 'http://b.lan/fixes trixie-security');
+  for (const mirror of ['MIRROR,SECURITY', 'a.lan/debian', 'http://a.lan,', 'http://a,http://b,http://c'])
+    t.throws(() => companions(mirror), { code: 'PLUMP_CONFIG', message: /is not one URL/ }, mirror);
+});
+
+test("a vendor's archive with a Debian suite name is not mistaken for Debian", (t) => {
+  const [code, list] = ['etc/apt/sources.list.d/code.sources', 'etc/apt/sources.list'];
+  const root = folderWith(t, [code, list]);
+  writeFileSync(`${root}/${code}`, 'Types: deb\nURIs: https://code.example/code\nSuites: stable\nComponents: main\n');
+  const debian = [
+    'deb http://mirror.lan/debian trixie main',
+    'deb http://mirror.lan/debian-security trixie-security main',
+  ];
+  writeFileSync(`${root}/${list}`, `${debian.join('\n')}\n`);
+  t.deepEqual(
+    debianSources({ suite: 'bookworm' }, root).map(({ uri, suites }) => `${uri} ${suites.join(' ')}`),
+    ['http://mirror.lan/debian bookworm bookworm-updates', 'http://mirror.lan/debian-security bookworm-security'],
+  );
+});
+
+const VENDOR_FILE = 'etc/apt/sources.list.d/a-vendor.sources';
+const MAIN_FILE = 'etc/apt/sources.list';
+const VENDOR = 'Types: deb\nURIs: https://vendor.example/builds/debian\nSuites: trixie\nComponents: main\n';
+const SIGNED_VENDOR = `${VENDOR}Signed-By: /etc/apt/keyrings/vendor.key\n`;
+const DEBIAN = 'deb http://mirror.lan/debian trixie main\n';
+
+/** The archive that is chosen on a machine with these files. */
+function chosen(t: ExecutionContext, files: Readonly<Record<string, string>>): string | undefined {
+  const root = folderWith(t, Object.keys(files));
+  for (const [name, text] of Object.entries(files)) writeFileSync(`${root}/${name}`, text);
+  return debianSources({ suite: 'trixie' }, root)[0]?.uri;
+}
+
+test("a vendor's archive that ends in /debian is recognised by its key or by its Release file", (t) => {
+  t.is(chosen(t, { [VENDOR_FILE]: SIGNED_VENDOR, [MAIN_FILE]: DEBIAN }), 'http://mirror.lan/debian');
+  const release = { 'var/lib/apt/lists/vendor.example_builds_debian_dists_trixie_InRelease': 'Origin: Vendor\n' };
+  t.is(chosen(t, { [VENDOR_FILE]: VENDOR, [MAIN_FILE]: DEBIAN, ...release }), 'http://mirror.lan/debian');
+});
+
+test('a machine that has only vendor archives gets one error with the steps that remain', (t) => {
+  const ubuntu = 'deb http://mirror.lan/ubuntu noble main\ndeb https://code.example/code stable main\n';
+  const hint = (files: Readonly<Record<string, string>>) =>
+    t.throws<PlumpError>(() => chosen(t, { [VENDOR_FILE]: SIGNED_VENDOR, [MAIN_FILE]: ubuntu, ...files })).hint ?? '';
+  const keyring = 'usr/share/keyrings/debian-archive-keyring.gpg';
+  t.regex(hint({}), /sudo apt install debian-archive-keyring\n[^]*export PLUMPOS_MIRROR=/);
+  t.regex(hint({ [keyring]: 'Signing Key (11/bullseye)' }), /too old[^]*export PLUMPOS_MIRROR=/);
+  t.notRegex(hint({ [keyring]: 'Signing Key (12/bookworm)' }), /keyring/);
+});
+
+test('a private copy of Debian with its own key is recognised by its Release file or its updates suite', (t) => {
+  const copy = (suite: string) => `deb [signed-by=/etc/our.gpg] http://user:pw@apt.lan/our_copy/ ${suite} main\n`;
+  const release = { 'var/lib/apt/lists/apt.lan_our%5fcopy_dists_trixie_Release': 'Origin: Debian\n' };
+  t.regex(chosen(t, { [VENDOR_FILE]: VENDOR, [MAIN_FILE]: copy('trixie'), ...release }) ?? '', /our_copy/);
+  t.regex(chosen(t, { [VENDOR_FILE]: VENDOR, [MAIN_FILE]: copy('trixie') + copy('trixie-updates') }) ?? '', /our_copy/);
+});

@@ -1,0 +1,16 @@
+// The shutdown timeouts must agree with each other and with the shutdown script.
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import test from 'ava';
+import { LEAVE_TIMES } from '#runtime/common/model/member/leave-times.ts';
+
+const SHUTDOWN = path.resolve(import.meta.dirname, '../../../../../rootfs/root/usr/lib/plumpos/boot/shutdown');
+
+test('each shutdown timeout is longer than the steps that it waits for', (t) => {
+  const { guests, ownJobs, agent, killed, asked } = LEAVE_TIMES;
+  // The slowest part of the final cleanup is waiting 10 s for an unkillable task (jobs/host/guest.ts).
+  t.true(guests + ownJobs + 10_000 < agent);
+  t.true(agent < killed && killed < asked);
+  const [, times, seconds] = /\$\(seq (\d+)\)[\s\S]*sleep ([\d.]+)/.exec(readFileSync(SHUTDOWN, 'utf8')) ?? [];
+  t.is(Number(times) * Number(seconds) * 1000, killed);
+});
