@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 
-/** Each of these files declares the tests of one group in PLUMPOS_MERGED (test/helpers/merged-tests.ts). */
+/** Each of these files declares the tests of one group in PLUMPOS_MERGED (test/helpers/common/merged-tests.ts). */
 export const MERGED_ENTRIES = ['test/merged/first.test.ts', 'test/merged/second.test.ts'] as const;
 
 /** A hook would apply to the tests of the other files too, and a file that awaits cannot be loaded synchronously. */

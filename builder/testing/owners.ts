@@ -123,7 +123,7 @@ export const OWNERS: Readonly<Record<string, readonly [string] | readonly [strin
   'test/fixtures/soak/': ['races'],
   'test/fuzz/': ['fuzz'],
   'test/helpers/': ['moves', 'hosts'],
-  'test/helpers/kernel-cases.ts': ['at-home', 'capture'],
+  'test/helpers/jobs/kernel-cases.ts': ['at-home', 'capture'],
   'test/soak/': ['trouble'],
   'test/soak/batch': ['lanes'],
 };

@@ -16,9 +16,14 @@ function suite(programs: readonly string[], ...globs: string[]): Suite {
 
 export const SANITIZER_SUITES: readonly Suite[] = [
   suite(PROGRAMS, 'full/sanitizers/first'),
-  suite(PROGRAMS, `integration/${JOB_TESTS}`, `integration/${OTHER_TESTS}`, 'integration/capture{,-refusals}'),
-  suite(['homefs'], 'integration/homefs/*'),
-  suite(['guard'], 'integration/guard/*'),
+  suite(
+    PROGRAMS,
+    `integration/**/${JOB_TESTS}`,
+    `integration/**/${OTHER_TESTS}`,
+    'integration/policy/capture{,-refusals}',
+  ),
+  suite(['homefs'], 'integration/jobs/homefs/!(homefs*)'),
+  suite(['guard'], 'integration/jobs/guard/*'),
   suite(['engine'], 'build/engine'),
   suite([], 'full/sanitizers/last'),
 ];

@@ -12,12 +12,12 @@ const HEAD_CLUSTER = 'cluster/everyday';
 const NATIVE_CLUSTER = 'cluster/native-jobs';
 
 /** They measure speed or balance, keep all CPUs busy, or look for the traces of any lab on this machine. */
-const RUN_ALONE = new Set(['integration/speed', 'spread', 'mfs', 'membership', 'native']);
+const RUN_ALONE = new Set(['integration/policy/speed', 'spread', 'mfs', 'membership', 'native']);
 
 const suiteOfKind = (kind: Kind): Suite => ({ kind, globs: [`test/${kind}/**/*.test.ts`] });
 const suiteOfFile = (kind: Kind, name: string): Suite => ({ kind, globs: [`test/${name}.test.ts`] });
 
-/** The same with and without root. The fault tests take every tenth step (test/helpers/sampled.ts). */
+/** The same with and without root. The fault tests take every tenth step (test/helpers/common/sampled.ts). */
 export const QUICK_STAGES: readonly Stage[] = [
   { name: 'unit-sample', suites: [{ ...suiteOfKind('unit'), env: { PLUMPOS_STRIDE: '10' } }] },
   { name: ISO_CLUSTER, suites: [suiteOfFile('cluster', ISO_CLUSTER)] },

@@ -3,7 +3,7 @@ import { runProgram } from '#runtime/common/cli/cli.ts';
 import type { OptionTable, Values } from '#runtime/common/cli/options.ts';
 import { defineVerb } from '#runtime/common/cli/verb.ts';
 import { VERSION } from '#runtime/common/base/version.ts';
-import { scriptIo } from '../helpers/script-io.ts';
+import { scriptIo } from '../helpers/common/script-io.ts';
 
 /** A benchmark's help text and options. */
 interface Bench<T extends OptionTable> {

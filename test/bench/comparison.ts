@@ -1,5 +1,5 @@
 // Measures PlumpOS and a peer in turns, and prints each figure with its range.
-import { CAN_RUN_NATIVE } from '../helpers/lab.ts';
+import { CAN_RUN_NATIVE } from '../helpers/lab/lab.ts';
 import { hostText } from './host-text.ts';
 
 export const RUNS_OPTION = { type: 'integer', min: 1, default: 3, help: 'number of repetitions' } as const;

@@ -1,9 +1,9 @@
 // `plumpos bench guard`: compares a job on a host that announces an Ivy Bridge with one on a host like its home.
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { compileC } from '../helpers/compile-c.ts';
-import { CAN_RUN_NATIVE } from '../helpers/lab.ts';
-import { realCpu } from '../helpers/real-cpus.ts';
+import { compileC } from '../helpers/system/compile-c.ts';
+import { CAN_RUN_NATIVE } from '../helpers/lab/lab.ts';
+import { realCpu } from '../helpers/common/real-cpus.ts';
 import { parseBenchOptions } from './bench-options.ts';
 import { printHeader, printPairs, RUNS_OPTION } from './comparison.ts';
 import { announceOnly } from './guard/older-cpu.ts';

@@ -1,7 +1,7 @@
 // A lab of Debian heads for benchmarks. Unlike nodes, heads can also run ssh, podman and other reference tools.
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { CAN_RUN_NATIVE, LabUnderTest } from '../helpers/lab.ts';
+import { CAN_RUN_NATIVE, LabUnderTest } from '../helpers/lab/lab.ts';
 
 const fixtures = path.resolve(import.meta.dirname, '../fixtures/bench');
 /** Default RAM of a host, which must hold a guest and its images. */

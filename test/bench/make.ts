@@ -1,6 +1,6 @@
 // `plumpos bench make`: builds Lua on one PC, across the cluster with `plumpos sh`, with distcc and with icecream.
 import os from 'node:os';
-import { upstreamTarball } from '../helpers/upstream-tarball.ts';
+import { upstreamTarball } from '../helpers/builder/upstream-tarball.ts';
 import { parseBenchOptions } from './bench-options.ts';
 import { printHeader, printPairs, RUNS_OPTION } from './comparison.ts';
 import { HeadsLab } from './heads-lab.ts';

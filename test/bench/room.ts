@@ -1,5 +1,5 @@
 // `plumpos bench room`: measures a large native lab: its start, its idle agents, and the cost of a job to its home.
-import { LabUnderTest } from '../helpers/lab.ts';
+import { LabUnderTest } from '../helpers/lab/lab.ts';
 import { parseBenchOptions } from './bench-options.ts';
 import { printHeader, printPairs, RUNS_OPTION, withRange } from './comparison.ts';
 

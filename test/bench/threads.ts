@@ -1,7 +1,7 @@
 // `plumpos bench threads`: compares a sweep of a multi-threaded program with GNU parallel.
 import { readFileSync } from 'node:fs';
 import { openTools } from '#builder/host/open-tools.ts';
-import { CAN_RUN_NATIVE } from '../helpers/lab.ts';
+import { CAN_RUN_NATIVE } from '../helpers/lab/lab.ts';
 import { parseBenchOptions } from './bench-options.ts';
 import { printHeader, printPairs, RUNS_OPTION } from './comparison.ts';
 import { HeadsLab } from './heads-lab.ts';

@@ -2,7 +2,7 @@
 import path from 'node:path';
 import { HEAD_PACKAGES } from '#builder/lab/head/packages.ts';
 import { openSupplies, resolveOnce } from '#builder/lab/supplies.ts';
-import type { LabUnderTest } from '../helpers/lab.ts';
+import type { LabUnderTest } from '../helpers/lab/lab.ts';
 
 /** Unpacks the packages and their missing dependencies on each head. It runs none of their maintainer scripts. */
 export async function unpackPackages(

@@ -6,8 +6,8 @@ import type { Page } from 'playwright-core';
 import { tableText } from '#runtime/common/terminal/table.ts';
 import { DemoCluster } from '#runtime/tools/web/demo/demo-cluster.ts';
 import { pageFiles } from '#runtime/tools/web/page-files.ts';
-import { startBrowser } from '../helpers/browser.ts';
-import { serveForTest } from '../helpers/web-server.ts';
+import { startBrowser } from '../helpers/tools/browser.ts';
+import { serveForTest } from '../helpers/tools/web-server.ts';
 import { parseBenchOptions } from './bench-options.ts';
 
 const { members, jobs, updates } = await parseBenchOptions({

@@ -3,10 +3,10 @@ import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
 import { readTextScreen } from '#builder/lab/text-screen.ts';
 import type { Vm } from '#builder/lab/types.ts';
-import type { BootUnderTest } from '../helpers/boots.ts';
-import { testBootPath } from '../helpers/boot-matrix.ts';
-import { withBoot } from '../helpers/boots.ts';
-import { screenWith } from '../helpers/node-screen.ts';
+import type { BootUnderTest } from '../helpers/builder/boots.ts';
+import { testBootPath } from '../helpers/builder/boot-matrix.ts';
+import { withBoot } from '../helpers/builder/boots.ts';
+import { screenWith } from '../helpers/builder/node-screen.ts';
 
 const late = () => AbortSignal.timeout(300_000);
 

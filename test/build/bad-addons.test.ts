@@ -1,8 +1,8 @@
 // Runs `plumpos build` with invalid add-ons and checks that it fails with the cause and changes nothing.
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import test from 'ava';
-import { type Entry, makeTar } from '../helpers/tarballs.ts';
-import { refuses, Workplace } from '../helpers/workplace.ts';
+import { type Entry, makeTar } from '../helpers/builder/tarballs.ts';
+import { refuses, Workplace } from '../helpers/builder/workplace.ts';
 
 const place = new Workplace();
 test.after.always(() => place[Symbol.dispose]());

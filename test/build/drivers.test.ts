@@ -4,7 +4,7 @@ import path from 'node:path';
 import test from 'ava';
 import { openTools } from '#builder/host/open-tools.ts';
 import type { Manifest } from '#runtime/common/model/manifest.ts';
-import { finalFolder } from '../helpers/boots.ts';
+import { finalFolder } from '../helpers/builder/boots.ts';
 import { largeTmp } from '#builder/host/large-tmp.ts';
 
 /** The PCI NIC drivers of Debian's kernel that the image must have, the oldest first. */

@@ -5,7 +5,7 @@ import path from 'node:path';
 import test from 'ava';
 import { execa } from 'execa';
 import { compileBytecode } from '#builder/steps/programs/make-engine.ts';
-import { engineProgram } from '../helpers/engine.ts';
+import { engineProgram } from '../helpers/system/engine.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
 const FIXTURE = 'test/fixtures/engine/api.ts';

@@ -5,8 +5,8 @@ import path from 'node:path';
 import test from 'ava';
 import { openIso } from '#builder/formats/iso.ts';
 import { readAt } from '#builder/host/read-at.ts';
-import { finalFolder } from '../helpers/boots.ts';
-import { Workplace } from '../helpers/workplace.ts';
+import { finalFolder } from '../helpers/builder/boots.ts';
+import { Workplace } from '../helpers/builder/workplace.ts';
 
 const iso = path.join(finalFolder, 'plumpos.iso');
 const manifest = JSON.parse(readFileSync(path.join(finalFolder, 'manifest.json'), 'utf8'));

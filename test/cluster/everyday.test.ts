@@ -2,14 +2,14 @@
 // shipped kernel, unlike CPUs and disks.
 import test from 'ava';
 import type { JobView } from '#runtime/common/model/job/job.ts';
-import { expectKindsAfterMoves, testJobBasics } from '../helpers/job-basics.ts';
-import { jobFile, script } from '../helpers/job-scripts.ts';
-import { onlyJob } from '../helpers/jobs-room.ts';
-import { lastSeq, movesAfter } from '../helpers/lab-events.ts';
-import { labLikeARoom, testDisksUnchanged, testNothingLeftBehind } from '../helpers/lab-fixtures.ts';
-import { CAN_RUN_NATIVE } from '../helpers/lab.ts';
-import { jobsOf, startLoops } from '../helpers/loops.ts';
-import { aliceRuns, expectWholeAfterPrecopy } from '../helpers/migration-checks.ts';
+import { expectKindsAfterMoves, testJobBasics } from '../helpers/jobs/job-basics.ts';
+import { jobFile, script } from '../helpers/jobs/job-scripts.ts';
+import { onlyJob } from '../helpers/lab/jobs-room.ts';
+import { lastSeq, movesAfter } from '../helpers/lab/lab-events.ts';
+import { labLikeARoom, testDisksUnchanged, testNothingLeftBehind } from '../helpers/lab/lab-fixtures.ts';
+import { CAN_RUN_NATIVE } from '../helpers/lab/lab.ts';
+import { jobsOf, startLoops } from '../helpers/policy/loops.ts';
+import { aliceRuns, expectWholeAfterPrecopy } from '../helpers/jobs/migration-checks.ts';
 
 // The head and n1 are alike. n2 has no AVX and no XSAVE, so jobs are adapted and guarded there.
 const CPUS = ['head=IvyBridge', 'n1=IvyBridge', 'n2=Westmere,+rdrand'];

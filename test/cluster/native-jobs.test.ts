@@ -1,7 +1,7 @@
 // The basic tests of jobs, in the native lab. Without root, everyday.test.ts runs these tests in its virtual PCs.
 import test from 'ava';
-import { expectKindsAfterMoves, testJobBasics } from '../helpers/job-basics.ts';
-import { labForJobs, testNothingLeftBehind } from '../helpers/lab-fixtures.ts';
+import { expectKindsAfterMoves, testJobBasics } from '../helpers/jobs/job-basics.ts';
+import { labForJobs, testNothingLeftBehind } from '../helpers/lab/lab-fixtures.ts';
 
 const lab = labForJobs();
 

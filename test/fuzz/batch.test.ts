@@ -3,9 +3,9 @@ import { isDeepStrictEqual } from 'node:util';
 import test from 'ava';
 import pLimit from 'p-limit';
 import { openTools } from '#builder/host/open-tools.ts';
-import { BatchCases } from '../helpers/batch-cases.ts';
-import { startFuzz } from '../helpers/fuzz.ts';
-import { LocalBatch, type Outcome } from '../helpers/local-batch.ts';
+import { BatchCases } from '../helpers/tools/batch-cases.ts';
+import { startFuzz } from '../helpers/common/fuzz.ts';
+import { LocalBatch, type Outcome } from '../helpers/tools/local-batch.ts';
 
 /** The full tier sets a fresh seed. */
 const ROUNDS = process.env['PLUMPOS_SEED'] === undefined ? 1 : 4;

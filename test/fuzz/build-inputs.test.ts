@@ -10,10 +10,10 @@ import { parsePackageList } from '#builder/formats/package-list.ts';
 import { readTar } from '#builder/formats/tarball.ts';
 import { resolveOwners } from '#builder/plan/addon-owners.ts';
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import { type Fuzz, startFuzz } from '../helpers/fuzz.ts';
+import { type Fuzz, startFuzz } from '../helpers/common/fuzz.ts';
 import { runDefaultsOf } from '#runtime/common/cli/run-defaults.ts';
-import { bzImage, kernelModule, withConfig } from '../helpers/kernel-bytes.ts';
-import { makeTar } from '../helpers/tarballs.ts';
+import { bzImage, kernelModule, withConfig } from '../helpers/builder/kernel-bytes.ts';
+import { makeTar } from '../helpers/builder/tarballs.ts';
 
 const INPUTS = 100_000;
 

@@ -6,8 +6,8 @@ import { isHostAddress } from '#runtime/common/model/net/ipv4.ts';
 import { arpAnnouncement, arpConflict, arpProbe, arpUses } from '#runtime/network/nic/wire/arp.ts';
 import { decodeReply } from '#runtime/network/nic/wire/codec.ts';
 import { UdhcpcReader } from '#runtime/network/nic/wire/udhcpc-event.ts';
-import { dhcpReply, dotted } from '../helpers/dhcp-reply.ts';
-import { startFuzz } from '../helpers/fuzz.ts';
+import { dhcpReply, dotted } from '../helpers/network/dhcp-reply.ts';
+import { startFuzz } from '../helpers/common/fuzz.ts';
 
 const INPUTS = 150_000;
 const MAC = '02:00:00:0a:0b:0c';

@@ -3,8 +3,8 @@ import test from 'ava';
 import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { Message, Update } from '#runtime/common/model/member/gossip-message.ts';
 import { decodeDatagram, encodeDatagram } from '#runtime/network/membership/wire/datagram.ts';
-import { startFuzz } from '../helpers/fuzz.ts';
-import { MemberRoom, memberEntry } from '../helpers/member-room.ts';
+import { startFuzz } from '../helpers/common/fuzz.ts';
+import { MemberRoom, memberEntry } from '../helpers/network/member-room.ts';
 
 const INPUTS = 120_000;
 const overlayOf = (id: string) => `fd00::${id.length}`;

@@ -2,8 +2,8 @@ import test from 'ava';
 import { PlumpError } from '#runtime/common/base/errors.ts';
 import { ENTRY_FIELDS, type LoadMessage, OFFER } from '#runtime/common/model/member/load-message.ts';
 import { decodeLoad, encodeLoad, type HandleBook } from '#runtime/policy/balance/wire/datagram.ts';
-import { BalanceRoom, jobFacts } from '../helpers/balance-room.ts';
-import { startFuzz } from '../helpers/fuzz.ts';
+import { BalanceRoom, jobFacts } from '../helpers/policy/balance-room.ts';
+import { startFuzz } from '../helpers/common/fuzz.ts';
 
 const INPUTS = 120_000;
 const book: HandleBook = {

@@ -17,7 +17,7 @@ import { withoutMounts } from '#runtime/system/criu/wire/without-mounts.ts';
 import { decompressed, END_BLOCK } from '#runtime/network/rpc/compressed-stream.ts';
 import { decodeHello } from '#runtime/network/rpc/image-protocol.ts';
 import { decodeRefusal, formatLine, parseLine, valueOf } from '#runtime/network/rpc/rpc-line.ts';
-import { startFuzz } from '../helpers/fuzz.ts';
+import { startFuzz } from '../helpers/common/fuzz.ts';
 
 const INPUTS = 3000;
 

@@ -3,10 +3,10 @@ import { globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs
 import path from 'node:path';
 import test from 'ava';
 import { execa } from 'execa';
-import { compileC } from '../helpers/compile-c.ts';
-import { startFuzz } from '../helpers/fuzz.ts';
-import { GUARD_CORPUS } from '../helpers/guard-corpus.ts';
-import { CORPUS, MFS_CORPUS } from '../helpers/native-corpus.ts';
+import { compileC } from '../helpers/system/compile-c.ts';
+import { startFuzz } from '../helpers/common/fuzz.ts';
+import { GUARD_CORPUS } from '../helpers/jobs/guard-corpus.ts';
+import { CORPUS, MFS_CORPUS } from '../helpers/system/native-corpus.ts';
 import { PREPROCESSOR_FLAGS } from '#builder/steps/programs/c-programs.ts';
 
 const SECONDS_PER_TARGET = 5;

@@ -8,8 +8,8 @@ import { RateLimiter } from '#runtime/network/discovery/wire/rate-limiter.ts';
 import { ReplayTable } from '#runtime/network/discovery/wire/replay-table.ts';
 import { isSignedWith, sign } from '#runtime/network/discovery/wire/signature.ts';
 import { noCounts, verify } from '#runtime/network/discovery/wire/verifier.ts';
-import { startFuzz } from '../helpers/fuzz.ts';
-import { announcementLines, signedMessage } from '../helpers/ssdp-message.ts';
+import { startFuzz } from '../helpers/common/fuzz.ts';
+import { announcementLines, signedMessage } from '../helpers/network/ssdp-message.ts';
 
 const INPUTS = 150_000;
 const key = deriveKey(Buffer.alloc(32, 1), 'plumpos ssdp v1');

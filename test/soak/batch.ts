@@ -1,7 +1,7 @@
 // `plumpos soak batch`: checks that the jobs of a long batch run at most once while faults hit their lanes.
 import { EXIT } from '#runtime/common/base/errors.ts';
 import { defineVerb } from '#runtime/common/cli/verb.ts';
-import { leftOver } from '../helpers/left-over.ts';
+import { leftOver } from '../helpers/lab/left-over.ts';
 import { batchUnderFaults } from './batch/batch-under-faults.ts';
 import { openSoakLab } from './common/soak-lab.ts';
 import { progressLog, runSoak } from './common/soak-program.ts';

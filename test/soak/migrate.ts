@@ -1,7 +1,7 @@
 // `plumpos soak migrate`: migrates jobs at random while processes, links and members fail, and verifies every job.
 import { EXIT } from '#runtime/common/base/errors.ts';
 import { defineVerb } from '#runtime/common/cli/verb.ts';
-import { LabUnderTest } from '../helpers/lab.ts';
+import { LabUnderTest } from '../helpers/lab/lab.ts';
 import { openSoakLab } from './common/soak-lab.ts';
 import { runAndReport, runSoak, progressLog } from './common/soak-program.ts';
 import { EMULATED, NATIVE } from './migrate/pace.ts';

@@ -1,9 +1,9 @@
 // `plumpos soak work`: the full-size version of the stream and distributed-build cluster tests.
 import { EXIT } from '#runtime/common/base/errors.ts';
 import { defineVerb } from '#runtime/common/cli/verb.ts';
-import { inPython, script } from '../helpers/job-scripts.ts';
-import { LabUnderTest } from '../helpers/lab.ts';
-import { upstreamTarball } from '../helpers/upstream-tarball.ts';
+import { inPython, script } from '../helpers/jobs/job-scripts.ts';
+import { LabUnderTest } from '../helpers/lab/lab.ts';
+import { upstreamTarball } from '../helpers/builder/upstream-tarball.ts';
 import { openSoakLab } from './common/soak-lab.ts';
 import { runSoak, progressLog } from './common/soak-program.ts';
 

@@ -2,7 +2,15 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import type { Page } from 'playwright-core';
-import { addJob, axeViolations, centreOf, memberOf, notice, pageOpener, quietCluster } from '../helpers/web-page.ts';
+import {
+  addJob,
+  axeViolations,
+  centreOf,
+  memberOf,
+  notice,
+  pageOpener,
+  quietCluster,
+} from '../helpers/tools/web-page.ts';
 
 const open = pageOpener();
 const MINUTE = 60_000;

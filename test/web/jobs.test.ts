@@ -11,7 +11,7 @@ import {
   pageOpener,
   PHONE,
   quietCluster,
-} from '../helpers/web-page.ts';
+} from '../helpers/tools/web-page.ts';
 
 const open = pageOpener();
 const press = (page: Page, name: string | RegExp) => page.getByRole('dialog').getByRole('button', { name }).click();

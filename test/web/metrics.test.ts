@@ -3,8 +3,8 @@ import test from 'ava';
 import { execa } from 'execa';
 import { openTools } from '#builder/host/open-tools.ts';
 import { DemoCluster } from '#runtime/tools/web/demo/demo-cluster.ts';
-import { agentMetrics } from '../helpers/agent-metrics.ts';
-import { serveForTest, TOKEN } from '../helpers/web-server.ts';
+import { agentMetrics } from '../helpers/docs/agent-metrics.ts';
+import { serveForTest, TOKEN } from '../helpers/tools/web-server.ts';
 
 test('the scraped metrics count migrations, freeze times and the queue, and pass promtool', async (t) => {
   using cluster = Object.assign(new DemoCluster(1, 0), { metrics: async () => agentMetrics() });

@@ -2,8 +2,8 @@
 import test from 'ava';
 import type { Page } from 'playwright-core';
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import { addJob, axeViolations, dotOf, holdOver, pageOpener, PHONE, quietCluster } from '../helpers/web-page.ts';
-import { serveForTest } from '../helpers/web-server.ts';
+import { addJob, axeViolations, dotOf, holdOver, pageOpener, PHONE, quietCluster } from '../helpers/tools/web-page.ts';
+import { serveForTest } from '../helpers/tools/web-server.ts';
 
 const open = pageOpener();
 const MARKUP = '<img src=x id=planted>';

@@ -3,7 +3,7 @@ import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs
 import { setTimeout as wait } from 'node:timers/promises';
 import { PlumpError } from '../../common/base/errors.ts';
 
-/** True in test bundles (test/helpers/agents.ts). The builder defines it as false, which removes this code. */
+/** True in test bundles (test/helpers/lab/agents.ts). The builder defines it as false, which removes this code. */
 declare const PLUMPOS_FAULTS: boolean;
 
 /** Each line has the form `SIDE.OPERATION[.done] ACTION [LABEL]` and triggers once. Labels tell equal lines apart. */

@@ -1,5 +1,5 @@
 // Measures the share of its machine's CPU that the agent of each head uses.
-import type { LabUnderTest } from '../../helpers/lab.ts';
+import type { LabUnderTest } from '../../helpers/lab/lab.ts';
 
 /** The indexes of utime, stime, cutime and cstime in /proc/PID/stat, counted from the field after the name. */
 const TIMES = [11, 12, 13, 14];

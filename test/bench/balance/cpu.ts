@@ -18,7 +18,7 @@ import type { Guest } from '#runtime/jobs/host/guest.ts';
 import { cpuTimes } from '#runtime/policy/balance/linux/cpu-times.ts';
 import { GuestCgroup } from '#runtime/jobs/host/linux/guest-cgroup.ts';
 import { memoryState } from '#runtime/system/linux/memory-state.ts';
-import { memberEntry } from '../../helpers/member-room.ts';
+import { memberEntry } from '../../helpers/network/member-room.ts';
 import { hostText } from '../host-text.ts';
 
 const MEMBERS = 14;

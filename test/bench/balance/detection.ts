@@ -1,7 +1,7 @@
 // Compares the failure detection times of PlumpOS and serf on the same busy PCs.
 import { readFileSync } from 'node:fs';
 import { openTools } from '#builder/host/open-tools.ts';
-import type { LabUnderTest } from '../../helpers/lab.ts';
+import type { LabUnderTest } from '../../helpers/lab/lab.ts';
 import { type Head, HeadsLab } from '../heads-lab.ts';
 import { hostText } from '../host-text.ts';
 

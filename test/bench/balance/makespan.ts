@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { openTools } from '#builder/host/open-tools.ts';
 import type { MoveReport } from '#runtime/common/model/job/job.ts';
-import { CAN_RUN_NATIVE } from '../../helpers/lab.ts';
+import { CAN_RUN_NATIVE } from '../../helpers/lab/lab.ts';
 import { HeadsLab } from '../heads-lab.ts';
 import { hostText } from '../host-text.ts';
 import { AgentCpu } from './agent-cpu.ts';

@@ -1,6 +1,6 @@
 // Measures whether nodes of unequal speed do work in proportion to their measured speeds.
 import type { NodeView } from '#runtime/common/model/member/member.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
 import { hostText } from '../host-text.ts';
 
 const HOME = 'n1';

@@ -1,8 +1,8 @@
 // Measures what a job fetches from home when its host has run the same program before.
 import { setTimeout as wait } from 'node:timers/promises';
 import { OVERLAY_DEVICE } from '#runtime/network/overlay/linux/wireguard.ts';
-import { installPrograms, packedPrograms } from '../../helpers/example-programs.ts';
-import { HomefsRig } from '../../helpers/homefs-rig.ts';
+import { installPrograms, packedPrograms } from '../../helpers/lab/example-programs.ts';
+import { HomefsRig } from '../../helpers/jobs/homefs-rig.ts';
 import { compare, printPairs } from '../comparison.ts';
 import type { Head, HeadsLab } from '../heads-lab.ts';
 

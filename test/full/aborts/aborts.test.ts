@@ -1,11 +1,11 @@
 // Migrations that are aborted by a network partition, a failed restore or forged images.
 import test from 'ava';
-import { failAt, goOn, hasFailedAt } from '../../helpers/agents.ts';
-import { WORST } from '../../helpers/faulty-move/worst.ts';
-import { testWorstCase, useFaultyAgents } from '../../helpers/faulty-move/worst-test.ts';
-import { jobFile } from '../../helpers/job-scripts.ts';
-import { migrate, onlyJob } from '../../helpers/jobs-room.ts';
-import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
+import { failAt, goOn, hasFailedAt } from '../../helpers/lab/agents.ts';
+import { WORST } from '../../helpers/jobs/faulty-move/worst.ts';
+import { testWorstCase, useFaultyAgents } from '../../helpers/jobs/faulty-move/worst-test.ts';
+import { jobFile } from '../../helpers/jobs/job-scripts.ts';
+import { migrate, onlyJob } from '../../helpers/lab/jobs-room.ts';
+import { labForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
 
 const lab = labForJobs();
 const asAlice = (text: string) => lab.as('head', 'alice', text);

@@ -1,7 +1,7 @@
 // Tests `plumpos package` and `build --firmware` against the real Debian archive.
 import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs';
 import test from 'ava';
-import { Workplace } from '../../helpers/workplace.ts';
+import { Workplace } from '../../helpers/builder/workplace.ts';
 
 /** Finds a file as the kernel's microcode loader does, in the uncompressed archive at the start of the initrd. */
 function earlyFile(initrd: Buffer, name: string): Buffer {

@@ -4,9 +4,9 @@ import path from 'node:path';
 import test from 'ava';
 import { execa } from 'execa';
 import { openTools } from '#builder/host/open-tools.ts';
-import { finalFolder, withBoot } from '../../helpers/boots.ts';
-import { addSlurmNode } from '../../helpers/slurm-image.ts';
-import { Workplace } from '../../helpers/workplace.ts';
+import { finalFolder, withBoot } from '../../helpers/builder/boots.ts';
+import { addSlurmNode } from '../../helpers/builder/slurm-image.ts';
+import { Workplace } from '../../helpers/builder/workplace.ts';
 
 const JOB = `#!/bin/bash
 words=(one two)

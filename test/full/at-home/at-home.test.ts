@@ -1,8 +1,8 @@
 // Programs that remote files or a job's lifetime could trip up give the same result as at home, or stay there.
 import test from 'ava';
-import { expectAsAtHome } from '../../helpers/as-at-home.ts';
-import { testFilesAsAtHome } from '../../helpers/kernel-cases.ts';
-import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
+import { expectAsAtHome } from '../../helpers/jobs/as-at-home.ts';
+import { testFilesAsAtHome } from '../../helpers/jobs/kernel-cases.ts';
+import { labForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
 
 const lab = labForJobs();
 

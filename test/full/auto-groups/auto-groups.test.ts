@@ -1,12 +1,12 @@
 // With `plumpos auto on`, the workers of unchanged parallel programs migrate by themselves.
 import test from 'ava';
-import { CONFIGURE_R } from '../../helpers/everyday-programs.ts';
-import { installPrograms, packedPrograms } from '../../helpers/example-programs.ts';
-import { equallyFast, JUMBO_FRAMES } from '../../helpers/jobs-room.ts';
-import { untilAllCanMigrate } from '../../helpers/lab-fixtures.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
-import { countsOf, jobsOf } from '../../helpers/loops.ts';
-import { scriptFile, userShell } from '../../helpers/user-shell.ts';
+import { CONFIGURE_R } from '../../helpers/policy/everyday-programs.ts';
+import { installPrograms, packedPrograms } from '../../helpers/lab/example-programs.ts';
+import { equallyFast, JUMBO_FRAMES } from '../../helpers/lab/jobs-room.ts';
+import { untilAllCanMigrate } from '../../helpers/lab/lab-fixtures.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
+import { countsOf, jobsOf } from '../../helpers/policy/loops.ts';
+import { scriptFile, userShell } from '../../helpers/lab/user-shell.ts';
 
 // Only virtual PCs have a /proc/schedstat of their own, from which `auto` learns that processes wait for a CPU.
 const lab = new LabUnderTest();

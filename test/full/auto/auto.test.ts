@@ -1,7 +1,7 @@
 // With `plumpos auto on`, CPU-bound processes spread by themselves, however a shell has started them.
 import test from 'ava';
-import { virtualLabForBalancing } from '../../helpers/lab-fixtures.ts';
-import { countsOf, endLoops, jobsOf } from '../../helpers/loops.ts';
+import { virtualLabForBalancing } from '../../helpers/lab/lab-fixtures.ts';
+import { countsOf, endLoops, jobsOf } from '../../helpers/policy/loops.ts';
 
 const lab = virtualLabForBalancing();
 

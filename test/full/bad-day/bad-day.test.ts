@@ -1,8 +1,8 @@
 // Jobs run, migrate and resume over a link with loss and delay, from a home on btrfs with subvolumes.
 import test from 'ava';
-import { expectRightAfterResume } from '../../helpers/checkpoint-steps.ts';
-import { labLikeARoom, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
-import { aliceRuns, expectWholeAfterPrecopy } from '../../helpers/migration-checks.ts';
+import { expectRightAfterResume } from '../../helpers/policy/checkpoint-steps.ts';
+import { labLikeARoom, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
+import { aliceRuns, expectWholeAfterPrecopy } from '../../helpers/jobs/migration-checks.ts';
 
 const { lab } = labLikeARoom('btrfs', '--loss', '1', '--delay', '5');
 

@@ -7,7 +7,7 @@ import test from 'ava';
 import { openTools } from '#builder/host/open-tools.ts';
 import { acceleratorWorks, chooseAccelerator } from '#builder/lab/kvm-probe.ts';
 import { vmToolsOf } from '#builder/lab/vm-tools.ts';
-import { imageKernel } from '../../helpers/boots.ts';
+import { imageKernel } from '../../helpers/builder/boots.ts';
 
 const tools = async () => vmToolsOf(await openTools('vm', { env: process.env, notice: () => {} }));
 

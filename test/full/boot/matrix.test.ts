@@ -1,9 +1,9 @@
 // The combinations of firmware, medium and addressing that test/boot and the part `lockdown` do not boot.
 import test from 'ava';
-import { testBootPath } from '../../helpers/boot-matrix.ts';
-import { withBoot } from '../../helpers/boots.ts';
-import { screenWith } from '../../helpers/node-screen.ts';
-import { writesTo } from '../../helpers/pc-disk.ts';
+import { testBootPath } from '../../helpers/builder/boot-matrix.ts';
+import { withBoot } from '../../helpers/builder/boots.ts';
+import { screenWith } from '../../helpers/builder/node-screen.ts';
+import { writesTo } from '../../helpers/builder/pc-disk.ts';
 
 const late = () => AbortSignal.timeout(300_000);
 

@@ -5,9 +5,15 @@ import test from 'ava';
 import { openTools } from '#builder/host/open-tools.ts';
 import { chosenModules } from '#builder/steps/kernel/pack-modules.ts';
 import { inspectKernel } from '#builder/steps/kernel/prepare-kernels.ts';
-import { bzImage } from '../../helpers/kernel-bytes.ts';
-import { type OwnKernel, ownKernel, type Spoil, writeBuildTree, writeKernelFolder } from '../../helpers/own-kernel.ts';
-import { type Refusal, refuses, Workplace } from '../../helpers/workplace.ts';
+import { bzImage } from '../../helpers/builder/kernel-bytes.ts';
+import {
+  type OwnKernel,
+  ownKernel,
+  type Spoil,
+  writeBuildTree,
+  writeKernelFolder,
+} from '../../helpers/builder/own-kernel.ts';
+import { type Refusal, refuses, Workplace } from '../../helpers/builder/workplace.ts';
 
 const place = new Workplace();
 let kernel: OwnKernel;

@@ -4,7 +4,7 @@ import { rmSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { setTimeout as wait } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
-import { refuses, Workplace } from '../../helpers/workplace.ts';
+import { refuses, Workplace } from '../../helpers/builder/workplace.ts';
 
 test.serial('an unknown option, an invalid or missing value and an extra argument are usage errors', async (t) => {
   using place = new Workplace();

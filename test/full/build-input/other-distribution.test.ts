@@ -3,7 +3,7 @@ import { copyFileSync } from 'node:fs';
 import test from 'ava';
 import { debianKeyring } from '#builder/host/apt/debian-keyring.ts';
 import { environmentSources } from '#builder/host/apt/debian-sources.ts';
-import { Workplace } from '../../helpers/workplace.ts';
+import { Workplace } from '../../helpers/builder/workplace.ts';
 
 const SOURCES = {
   'ubuntu.sources': `Types: deb

@@ -3,7 +3,7 @@ import { readFileSync, renameSync } from 'node:fs';
 import test from 'ava';
 import { openTools } from '#builder/host/open-tools.ts';
 import { writeIso } from '#builder/host/xorriso.ts';
-import { Workplace } from '../../helpers/workplace.ts';
+import { Workplace } from '../../helpers/builder/workplace.ts';
 
 test('an ISO has the same bytes after two of its files have swapped their inodes', async (t) => {
   const tools = await openTools('image', { env: process.env, notice: () => {} });

@@ -5,8 +5,8 @@ import { gzipSync } from 'node:zlib';
 import test from 'ava';
 import { cacheFolder } from '#builder/cache/cache-folder.ts';
 import { run } from '#builder/host/exec.ts';
-import { makeTar } from '../../helpers/tarballs.ts';
-import { plumpos, Workplace } from '../../helpers/workplace.ts';
+import { makeTar } from '../../helpers/builder/tarballs.ts';
+import { plumpos, Workplace } from '../../helpers/builder/workplace.ts';
 
 /**
  * The second build runs as another user: a real one if the test is root, or else one in a user namespace. It has no

@@ -3,10 +3,10 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
-import { copyProgram } from '../../helpers/plain-lab.ts';
-import { compileFixture } from '../../helpers/plain-process.ts';
-import { scriptFile, userShell } from '../../helpers/user-shell.ts';
+import { labForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
+import { copyProgram } from '../../helpers/policy/plain-lab.ts';
+import { compileFixture } from '../../helpers/policy/plain-process.ts';
+import { scriptFile, userShell } from '../../helpers/lab/user-shell.ts';
 
 const lab = labForJobs();
 let count = 0;

@@ -1,8 +1,8 @@
 // Ordinary processes migrate between real members on request and through /run/hpc.
 import test from 'ava';
-import { testCapturedState } from '../../helpers/kernel-cases.ts';
-import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
-import { migratePipeline } from '../../helpers/plain-lab.ts';
+import { testCapturedState } from '../../helpers/jobs/kernel-cases.ts';
+import { labForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
+import { migratePipeline } from '../../helpers/policy/plain-lab.ts';
 
 const lab = labForJobs();
 

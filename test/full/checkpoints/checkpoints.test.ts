@@ -1,8 +1,8 @@
 // Jobs with checkpoints or retries outlive their hosts, and their output has each line once.
 import test from 'ava';
-import { checkpointSteps, RIGHT_OUTPUT } from '../../helpers/checkpoint-steps.ts';
-import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
-import { aliceRuns, giveAlice } from '../../helpers/migration-checks.ts';
+import { checkpointSteps, RIGHT_OUTPUT } from '../../helpers/policy/checkpoint-steps.ts';
+import { labForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
+import { aliceRuns, giveAlice } from '../../helpers/jobs/migration-checks.ts';
 
 const lab = labForJobs();
 const { install, step, save, stored } = checkpointSteps(lab);

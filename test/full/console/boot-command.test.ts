@@ -3,8 +3,8 @@
 import { globSync } from 'node:fs';
 import os from 'node:os';
 import test from 'ava';
-import { turn } from '../../helpers/boots.ts';
-import { BootCommand, running } from '../../helpers/run-boot.ts';
+import { turn } from '../../helpers/builder/boots.ts';
+import { BootCommand, running } from '../../helpers/builder/run-boot.ts';
 
 const PHASES = ['firmware', 'initrd', 'medium', 'root', 'init', 'agent', 'ready', 'joined'];
 

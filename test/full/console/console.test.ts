@@ -9,11 +9,11 @@ import test from 'ava';
 import { typeText } from '#builder/lab/type-text.ts';
 import type { Vm } from '#builder/lab/types.ts';
 import { encodeJoinCode, SECRET_BYTES } from '#runtime/common/model/join-code.ts';
-import { type BootUnderTest, withBoot } from '../../helpers/boots.ts';
-import { dialogue } from '../../helpers/dialogue.ts';
-import { screenWith } from '../../helpers/node-screen.ts';
-import { buildOtherImage, OTHER } from '../../helpers/other-image.ts';
-import { writesTo } from '../../helpers/pc-disk.ts';
+import { type BootUnderTest, withBoot } from '../../helpers/builder/boots.ts';
+import { dialogue } from '../../helpers/builder/dialogue.ts';
+import { screenWith } from '../../helpers/builder/node-screen.ts';
+import { buildOtherImage, OTHER } from '../../helpers/builder/other-image.ts';
+import { writesTo } from '../../helpers/builder/pc-disk.ts';
 
 const late = () => AbortSignal.timeout(300_000);
 const APPEND = 'plumpos.hostname=loft plumpos.debug plumpos.console=tty3';

@@ -7,8 +7,8 @@ import test from 'ava';
 import { typeText } from '#builder/lab/type-text.ts';
 import type { Vm } from '#builder/lab/types.ts';
 import type { Status } from '#runtime/common/model/member/status.ts';
-import { withBoot } from '../../helpers/boots.ts';
-import { screenWith } from '../../helpers/node-screen.ts';
+import { withBoot } from '../../helpers/builder/boots.ts';
+import { screenWith } from '../../helpers/builder/node-screen.ts';
 
 const late = () => AbortSignal.timeout(300_000);
 

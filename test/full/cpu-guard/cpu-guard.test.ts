@@ -1,10 +1,10 @@
 // Jobs are guarded on two older CPUs, and come home for what those lack. QEMU faults on missing instructions, and
 // executes LZCNT as BSR where the model lacks it.
 import test from 'ava';
-import { installCpuCases, runCases } from '../../helpers/cpu-cases.ts';
-import { upForJobs } from '../../helpers/jobs-room.ts';
-import { testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
+import { installCpuCases, runCases } from '../../helpers/jobs/cpu-cases.ts';
+import { upForJobs } from '../../helpers/lab/jobs-room.ts';
+import { testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
 
 const NODES = ['n1', 'n2'];
 const CPUS = ['head=max', 'n1=IvyBridge', 'n2=phenom'];

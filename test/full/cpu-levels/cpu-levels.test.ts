@@ -1,9 +1,9 @@
 // Migration to nodes whose kernel has turned registers off. The head, n1 and n3 have the same CPU, and n2 has no AVX2.
 import test from 'ava';
 import { cpuLevelArgument } from '#builder/plan/cpu-level.ts';
-import { installCpuCases, runCases } from '../../helpers/cpu-cases.ts';
-import { upForJobs } from '../../helpers/jobs-room.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
+import { installCpuCases, runCases } from '../../helpers/jobs/cpu-cases.ts';
+import { upForJobs } from '../../helpers/lab/jobs-room.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
 
 const CPUS = ['head=max', 'n1=max', 'n2=SandyBridge', 'n3=max'];
 const lab = new LabUnderTest();

@@ -1,9 +1,9 @@
 // Debian's programs start on a head with every CPU feature, and are moved to other CPUs while they compute.
 import path from 'node:path';
 import test from 'ava';
-import { installPrograms, packedPrograms } from '../../helpers/example-programs.ts';
-import { upForJobs } from '../../helpers/jobs-room.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
+import { installPrograms, packedPrograms } from '../../helpers/lab/example-programs.ts';
+import { upForJobs } from '../../helpers/lab/jobs-room.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
 
 /** All three have another XSAVE layout. n2 lacks only protection keys, and n3 only MPX, which is a hint. */
 const CPUS = ['head=max', 'n1=Haswell-noTSX', 'n2=max,-pku', 'n3=max,-mpx'];

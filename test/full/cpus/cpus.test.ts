@@ -1,12 +1,12 @@
 // Jobs are adapted when they move from a head with every CPU feature to three older CPUs.
 import test from 'ava';
 import type { TypedNode } from '#runtime/common/model/cpu/cpu-types.ts';
-import { installCpuCases, runCases } from '../../helpers/cpu-cases.ts';
-import { jobFile } from '../../helpers/job-scripts.ts';
-import { upForJobs } from '../../helpers/jobs-room.ts';
-import { testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
-import { countsOf, endLoops, jobsOf } from '../../helpers/loops.ts';
+import { installCpuCases, runCases } from '../../helpers/jobs/cpu-cases.ts';
+import { jobFile } from '../../helpers/jobs/job-scripts.ts';
+import { upForJobs } from '../../helpers/lab/jobs-room.ts';
+import { testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
+import { countsOf, endLoops, jobsOf } from '../../helpers/policy/loops.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
 const CPUS = ['head=max', 'n1=Haswell-noTSX', 'n2=IvyBridge', 'n3=phenom'];

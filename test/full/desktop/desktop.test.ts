@@ -4,9 +4,9 @@ import path from 'node:path';
 import test from 'ava';
 import { execa } from 'execa';
 import type { Status } from '#runtime/common/model/member/status.ts';
-import { finalFolder } from '../../helpers/boots.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
-import { migratePipeline } from '../../helpers/plain-lab.ts';
+import { finalFolder } from '../../helpers/builder/boots.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
+import { migratePipeline } from '../../helpers/policy/plain-lab.ts';
 
 const lab = new LabUnderTest();
 const SERVE = 'sudo plumpos serve --dhcp 192.168.77.50-192.168.77.250';

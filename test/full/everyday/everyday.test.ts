@@ -5,13 +5,13 @@ import {
   EVERYDAY_PACKAGES,
   EVERYDAY_PROGRAMS,
   type EverydayProgram,
-} from '../../helpers/everyday-programs.ts';
-import { installPrograms, packedPrograms } from '../../helpers/example-programs.ts';
-import { upForJobs } from '../../helpers/jobs-room.ts';
-import { untilAllCanMigrate } from '../../helpers/lab-fixtures.ts';
-import { CAN_RUN_NATIVE, LabUnderTest } from '../../helpers/lab.ts';
-import { leftOver } from '../../helpers/left-over.ts';
-import { scriptFile, userShell } from '../../helpers/user-shell.ts';
+} from '../../helpers/policy/everyday-programs.ts';
+import { installPrograms, packedPrograms } from '../../helpers/lab/example-programs.ts';
+import { upForJobs } from '../../helpers/lab/jobs-room.ts';
+import { untilAllCanMigrate } from '../../helpers/lab/lab-fixtures.ts';
+import { CAN_RUN_NATIVE, LabUnderTest } from '../../helpers/lab/lab.ts';
+import { leftOver } from '../../helpers/lab/left-over.ts';
+import { scriptFile, userShell } from '../../helpers/lab/user-shell.ts';
 
 const NODES = ['n1', 'n2'];
 const ENDED_EARLY = 'ended early';

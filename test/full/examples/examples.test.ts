@@ -2,10 +2,10 @@
 import { globSync } from 'node:fs';
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { examplePrograms, installPrograms } from '../../helpers/example-programs.ts';
-import { equallyFast, JUMBO_FRAMES } from '../../helpers/jobs-room.ts';
-import { testNothingLeftBehind, untilAllCanMigrate } from '../../helpers/lab-fixtures.ts';
-import { LabUnderTest, nativeOr } from '../../helpers/lab.ts';
+import { examplePrograms, installPrograms } from '../../helpers/lab/example-programs.ts';
+import { equallyFast, JUMBO_FRAMES } from '../../helpers/lab/jobs-room.ts';
+import { testNothingLeftBehind, untilAllCanMigrate } from '../../helpers/lab/lab-fixtures.ts';
+import { LabUnderTest, nativeOr } from '../../helpers/lab/lab.ts';
 
 const root = path.resolve(import.meta.dirname, '../../..');
 const DIRECTORY = '/home/alice/examples';

@@ -1,7 +1,7 @@
 // Migrations in which the source or the target loses power.
-import { WORST } from '../../helpers/faulty-move/worst.ts';
-import { testWorstCase } from '../../helpers/faulty-move/worst-test.ts';
-import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
+import { WORST } from '../../helpers/jobs/faulty-move/worst.ts';
+import { testWorstCase } from '../../helpers/jobs/faulty-move/worst-test.ts';
+import { labForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
 
 const lab = labForJobs();
 

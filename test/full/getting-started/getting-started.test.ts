@@ -3,10 +3,10 @@ import { readFileSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { execa } from 'execa';
-import { finalFolder } from '../../helpers/boots.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
-import { jobsOf } from '../../helpers/loops.ts';
-import { TypedShell } from '../../helpers/typed-shell.ts';
+import { finalFolder } from '../../helpers/builder/boots.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
+import { jobsOf } from '../../helpers/policy/loops.ts';
+import { TypedShell } from '../../helpers/common/typed-shell.ts';
 
 const root = path.resolve(import.meta.dirname, '../../..');
 const page = readFileSync(path.join(root, 'docs/getting-started.md'), 'utf8');

@@ -1,15 +1,15 @@
 // A remote job has home's files, services and streams, and outlives the agents.
 import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
-import { killAgent } from '../../helpers/agents.ts';
-import { expectAsAtHome } from '../../helpers/as-at-home.ts';
-import { WORST } from '../../helpers/faulty-move/worst.ts';
-import { testWorstCase } from '../../helpers/faulty-move/worst-test.ts';
-import { COUNTER, expectedCounterOutput } from '../../helpers/job-output.ts';
-import { inPython, script } from '../../helpers/job-scripts.ts';
-import { onlyJob } from '../../helpers/jobs-room.ts';
-import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
-import { migratePipeline } from '../../helpers/plain-lab.ts';
+import { killAgent } from '../../helpers/lab/agents.ts';
+import { expectAsAtHome } from '../../helpers/jobs/as-at-home.ts';
+import { WORST } from '../../helpers/jobs/faulty-move/worst.ts';
+import { testWorstCase } from '../../helpers/jobs/faulty-move/worst-test.ts';
+import { COUNTER, expectedCounterOutput } from '../../helpers/jobs/job-output.ts';
+import { inPython, script } from '../../helpers/jobs/job-scripts.ts';
+import { onlyJob } from '../../helpers/lab/jobs-room.ts';
+import { labForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
+import { migratePipeline } from '../../helpers/policy/plain-lab.ts';
 
 const lab = labForJobs();
 const asAlice = (text: string) => lab.as('head', 'alice', text);

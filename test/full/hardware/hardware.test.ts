@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import { withBoot } from '../../helpers/boots.ts';
-import { screenWith } from '../../helpers/node-screen.ts';
-import { testTools } from '../../helpers/test-tools.ts';
+import { withBoot } from '../../helpers/builder/boots.ts';
+import { screenWith } from '../../helpers/builder/node-screen.ts';
+import { testTools } from '../../helpers/common/test-tools.ts';
 
 const late = () => AbortSignal.timeout(300_000);
 const SCRATCH_REGISTERS = { charge: '0x2ff', heat: '0x3ef' } as const;

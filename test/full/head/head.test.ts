@@ -2,9 +2,9 @@
 
 import path from 'node:path';
 import test from 'ava';
-import { finalFolder } from '../../helpers/boots.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
-import { differences, PC_STATE } from '../../helpers/pc-state.ts';
+import { finalFolder } from '../../helpers/builder/boots.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
+import { differences, PC_STATE } from '../../helpers/tools/pc-state.ts';
 
 const root = path.resolve(import.meta.dirname, '../../..');
 const lab = new LabUnderTest();

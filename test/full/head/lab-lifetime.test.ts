@@ -3,8 +3,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
-import { finalFolder } from '../../helpers/boots.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
+import { finalFolder } from '../../helpers/builder/boots.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
 
 const iso = path.join(finalFolder, 'plumpos.iso');
 

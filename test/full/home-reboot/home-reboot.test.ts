@@ -1,9 +1,9 @@
 // A job's checkpoint outlives a power cut of its home.
 import test from 'ava';
-import { checkpointSteps } from '../../helpers/checkpoint-steps.ts';
-import { untilAllCanMigrate } from '../../helpers/lab-fixtures.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
-import { aliceRuns } from '../../helpers/migration-checks.ts';
+import { checkpointSteps } from '../../helpers/policy/checkpoint-steps.ts';
+import { untilAllCanMigrate } from '../../helpers/lab/lab-fixtures.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
+import { aliceRuns } from '../../helpers/jobs/migration-checks.ts';
 
 const lab = new LabUnderTest();
 const { install, save } = checkpointSteps(lab);

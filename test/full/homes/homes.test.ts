@@ -1,8 +1,8 @@
 // Users whose home directories are on NFS, FUSE, an automounter or a btrfs subvolume run and migrate jobs.
 import test, { type ExecutionContext } from 'ava';
-import { jobFile } from '../../helpers/job-scripts.ts';
-import { upForJobs } from '../../helpers/jobs-room.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
+import { jobFile } from '../../helpers/jobs/job-scripts.ts';
+import { upForJobs } from '../../helpers/lab/jobs-room.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
 
 const USES_HOME = ['mine', 'moved', 'held', 'first', 'second'];
 const lab = new LabUnderTest();

@@ -1,11 +1,11 @@
 // Hosts enforce a guest's limits, follow home's disks, and report one that is full.
 import test from 'ava';
 import type { HostedView } from '#runtime/common/model/job/job.ts';
-import { withoutMoves } from '../../helpers/job-output.ts';
-import { script } from '../../helpers/job-scripts.ts';
-import { disksForHome, migrate, onlyJob } from '../../helpers/jobs-room.ts';
-import { testNothingLeftBehind, virtualLabForJobs } from '../../helpers/lab-fixtures.ts';
-import { untilCreated } from '../../helpers/until-created.ts';
+import { withoutMoves } from '../../helpers/jobs/job-output.ts';
+import { script } from '../../helpers/jobs/job-scripts.ts';
+import { disksForHome, migrate, onlyJob } from '../../helpers/lab/jobs-room.ts';
+import { testNothingLeftBehind, virtualLabForJobs } from '../../helpers/lab/lab-fixtures.ts';
+import { untilCreated } from '../../helpers/lab/until-created.ts';
 
 const lab = virtualLabForJobs();
 const asAlice = (text: string) => lab.as('head', 'alice', text);

@@ -1,12 +1,12 @@
 // Hosts clean up after lost homes, and root on a host gains nothing at home.
 import test from 'ava';
-import { settled } from '../../helpers/faulty-move/blows.ts';
-import { COUNTER, expectedCounterOutput } from '../../helpers/job-output.ts';
-import { jobFile, script } from '../../helpers/job-scripts.ts';
-import { migrate, onlyJob } from '../../helpers/jobs-room.ts';
-import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
-import { leftOver } from '../../helpers/left-over.ts';
-import { untilCreated } from '../../helpers/until-created.ts';
+import { settled } from '../../helpers/jobs/faulty-move/blows.ts';
+import { COUNTER, expectedCounterOutput } from '../../helpers/jobs/job-output.ts';
+import { jobFile, script } from '../../helpers/jobs/job-scripts.ts';
+import { migrate, onlyJob } from '../../helpers/lab/jobs-room.ts';
+import { labForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
+import { leftOver } from '../../helpers/lab/left-over.ts';
+import { untilCreated } from '../../helpers/lab/until-created.ts';
 
 const lab = labForJobs();
 const asAlice = (text: string) => lab.as('head', 'alice', text);

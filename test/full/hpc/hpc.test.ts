@@ -1,8 +1,8 @@
 // Masks, locks and the openMosix files below /run/hpc steer the balancer of a real cluster.
 import test from 'ava';
-import { lastSeq } from '../../helpers/lab-events.ts';
-import { labForBalancing } from '../../helpers/lab-fixtures.ts';
-import { endLoops, jobsOf, startLoops } from '../../helpers/loops.ts';
+import { lastSeq } from '../../helpers/lab/lab-events.ts';
+import { labForBalancing } from '../../helpers/lab/lab-fixtures.ts';
+import { endLoops, jobsOf, startLoops } from '../../helpers/policy/loops.ts';
 
 const lab = labForBalancing();
 const STILL_MS = 20_000;

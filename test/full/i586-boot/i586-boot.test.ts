@@ -9,9 +9,9 @@ import { startVm } from '#builder/lab/qemu.ts';
 import { openVmTools } from '#builder/lab/vm-tools.ts';
 import { MIN_RAM_BY_ARCH, OUTPUTS } from '#builder/plan/arch.ts';
 import type { Manifest } from '#runtime/common/model/manifest.ts';
-import { finalFolder, turn, withBoot } from '../../helpers/boots.ts';
-import { makeTar } from '../../helpers/tarballs.ts';
-import { Workplace } from '../../helpers/workplace.ts';
+import { finalFolder, turn, withBoot } from '../../helpers/builder/boots.ts';
+import { makeTar } from '../../helpers/builder/tarballs.ts';
+import { Workplace } from '../../helpers/builder/workplace.ts';
 
 const late = () => AbortSignal.timeout(300_000);
 const PENTIUM = {

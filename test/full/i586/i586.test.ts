@@ -3,8 +3,8 @@ import path from 'node:path';
 import test from 'ava';
 import { cacheFolder } from '#builder/cache/cache-folder.ts';
 import { openCrossTools } from '#builder/host/cross-tools.ts';
-import { lastSeq } from '../../helpers/lab-events.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
+import { lastSeq } from '../../helpers/lab/lab-events.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
 
 const PENTIUM = '--arch n2=i586 --medium n2=cd --memory n2=64 --nic-model n2=ne2k_pci --speed n2=0.3';
 /** The network boot loader sees only the CPU, and chooses the image by it. */

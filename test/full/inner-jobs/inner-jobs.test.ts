@@ -1,11 +1,11 @@
 // A job at home starts jobs of its own, and workers and their master reach each other.
 import test from 'ava';
 import type { JobView } from '#runtime/common/model/job/job.ts';
-import { KILL_RELAY, killAgent } from '../../helpers/agents.ts';
-import { upForJobs } from '../../helpers/jobs-room.ts';
-import { LabUnderTest, nativeOr } from '../../helpers/lab.ts';
-import { leftOver } from '../../helpers/left-over.ts';
-import { scriptFile, userShell } from '../../helpers/user-shell.ts';
+import { KILL_RELAY, killAgent } from '../../helpers/lab/agents.ts';
+import { upForJobs } from '../../helpers/lab/jobs-room.ts';
+import { LabUnderTest, nativeOr } from '../../helpers/lab/lab.ts';
+import { leftOver } from '../../helpers/lab/left-over.ts';
+import { scriptFile, userShell } from '../../helpers/lab/user-shell.ts';
 
 const NODES = ['n1', 'n2'];
 const lab = new LabUnderTest();

@@ -1,7 +1,7 @@
 // Guests on the shipped kernel see nothing of their host or of other users' jobs, and have a terminal of their own.
 import test from 'ava';
-import { jobFile, script } from '../../helpers/job-scripts.ts';
-import { testNothingLeftBehind, virtualLabForJobs } from '../../helpers/lab-fixtures.ts';
+import { jobFile, script } from '../../helpers/jobs/job-scripts.ts';
+import { testNothingLeftBehind, virtualLabForJobs } from '../../helpers/lab/lab-fixtures.ts';
 
 const lab = virtualLabForJobs();
 const asAlice = (text: string) => lab.as('head', 'alice', text);

@@ -2,7 +2,7 @@
 import test from 'ava';
 import type { HistoryEnd } from '#runtime/common/model/history.ts';
 import type { JobView } from '#runtime/common/model/job/job.ts';
-import { virtualLabForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
+import { virtualLabForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
 
 const lab = virtualLabForJobs();
 const asAlice = (text: string) => lab.as('head', 'alice', text);

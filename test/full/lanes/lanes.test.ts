@@ -1,9 +1,9 @@
 // A job that starts in the lane of the previous one has every guarantee of any other job.
 import test from 'ava';
-import { KILL_RELAY, KILL_RUNNERS, killAgent } from '../../helpers/agents.ts';
-import { upForJobs } from '../../helpers/jobs-room.ts';
-import { LabUnderTest, nativeOr } from '../../helpers/lab.ts';
-import { leftOver } from '../../helpers/left-over.ts';
+import { KILL_RELAY, KILL_RUNNERS, killAgent } from '../../helpers/lab/agents.ts';
+import { upForJobs } from '../../helpers/lab/jobs-room.ts';
+import { LabUnderTest, nativeOr } from '../../helpers/lab/lab.ts';
+import { leftOver } from '../../helpers/lab/left-over.ts';
 import { batchUnderFaults } from '../../soak/batch/batch-under-faults.ts';
 
 const NODES = ['n1', 'n2'];

@@ -1,7 +1,7 @@
 // Migration works under kernel lockdown, which Secure Boot enables.
 
 import test from 'ava';
-import { LabUnderTest } from '../../helpers/lab.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
 
 test('a job moves between nodes that were booted with Secure Boot, whose kernels are locked down', async (t) => {
   await using lab = new LabUnderTest();

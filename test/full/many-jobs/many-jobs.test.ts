@@ -1,8 +1,8 @@
 // One home with as many jobs as 250 PCs with eight CPUs would run, and with more than it accepts.
 import test from 'ava';
 import type { JobView } from '#runtime/common/model/job/job.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
-import { testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
+import { testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
 
 const JOBS = 2000;
 

@@ -6,8 +6,8 @@ import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
 import { execa } from 'execa';
-import { lastSeq } from '../../helpers/lab-events.ts';
-import { LabUnderTest, nativeOr } from '../../helpers/lab.ts';
+import { lastSeq } from '../../helpers/lab/lab-events.ts';
+import { LabUnderTest, nativeOr } from '../../helpers/lab/lab.ts';
 
 const root = path.resolve(import.meta.dirname, '../../..');
 const lab = new LabUnderTest();

@@ -1,9 +1,9 @@
 // A job that outgrows its node moves or is killed, and its neighbours and the node stay unharmed.
 import test, { type ExecutionContext } from 'ava';
-import { jobFile } from '../../helpers/job-scripts.ts';
-import { lastSeq, movesAfter } from '../../helpers/lab-events.ts';
-import { labWithSmallNodes, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
-import { jobsOf } from '../../helpers/loops.ts';
+import { jobFile } from '../../helpers/jobs/job-scripts.ts';
+import { lastSeq, movesAfter } from '../../helpers/lab/lab-events.ts';
+import { labWithSmallNodes, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
+import { jobsOf } from '../../helpers/policy/loops.ts';
 
 const lab = labWithSmallNodes();
 const asAlice = (text: string) => lab.as('head', 'alice', text);

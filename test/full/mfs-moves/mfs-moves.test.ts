@@ -1,9 +1,9 @@
 // A job takes its files and its selected member in /mfs along. Selecting one needs a capability that containers lack.
 import test from 'ava';
-import { upForJobs } from '../../helpers/jobs-room.ts';
-import { testNothingLeftBehind, untilAllCanMigrate } from '../../helpers/lab-fixtures.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
-import { mfsFixture, runMfsScript } from '../../helpers/mfs-scripts.ts';
+import { upForJobs } from '../../helpers/lab/jobs-room.ts';
+import { testNothingLeftBehind, untilAllCanMigrate } from '../../helpers/lab/lab-fixtures.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
+import { mfsFixture, runMfsScript } from '../../helpers/jobs/mfs-scripts.ts';
 
 const lab = new LabUnderTest();
 

@@ -1,9 +1,9 @@
 // /mfs keeps private files private, attracts jobs to their files and fails when a member dies.
 import test from 'ava';
-import { lastSeq } from '../../helpers/lab-events.ts';
-import { onlyJob } from '../../helpers/jobs-room.ts';
-import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
-import { runMfsScript } from '../../helpers/mfs-scripts.ts';
+import { lastSeq } from '../../helpers/lab/lab-events.ts';
+import { onlyJob } from '../../helpers/lab/jobs-room.ts';
+import { labForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
+import { runMfsScript } from '../../helpers/jobs/mfs-scripts.ts';
 
 const lab = labForJobs();
 const FOLLOW_SECONDS = 180;

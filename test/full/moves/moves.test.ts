@@ -1,9 +1,9 @@
 // Jobs of many kinds run on nodes and migrate between the members without noticing it.
 import test from 'ava';
-import { withMoves, withoutMoves } from '../../helpers/job-output.ts';
-import { script } from '../../helpers/job-scripts.ts';
-import { randomAddresses } from '../../helpers/jobs-room.ts';
-import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
+import { withMoves, withoutMoves } from '../../helpers/jobs/job-output.ts';
+import { script } from '../../helpers/jobs/job-scripts.ts';
+import { randomAddresses } from '../../helpers/lab/jobs-room.ts';
+import { labForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
 
 const lab = labForJobs();
 const asAlice = (text: string) => lab.as('head', 'alice', text);

@@ -3,10 +3,10 @@ import { globSync, readFileSync } from 'node:fs';
 import os from 'node:os';
 import test from 'ava';
 import { execa } from 'execa';
-import { finalFolder } from '../../helpers/boots.ts';
-import { jobFile } from '../../helpers/job-scripts.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
-import { moveLoopbackBacklog } from '../../helpers/loopback-backlog.ts';
+import { finalFolder } from '../../helpers/builder/boots.ts';
+import { jobFile } from '../../helpers/jobs/job-scripts.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
+import { moveLoopbackBacklog } from '../../helpers/jobs/loopback-backlog.ts';
 
 const ALL_ALIVE = ['head alive', 'n1 alive', 'n2 alive'];
 const BOOT_ID = '/proc/sys/kernel/random/boot_id';

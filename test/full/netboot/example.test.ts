@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
-import { finalFolder } from '../../helpers/boots.ts';
-import { Dnsmasq } from '../../helpers/dnsmasq.ts';
-import { Lan } from '../../helpers/lan.ts';
-import { startLanPc } from '../../helpers/lan-pc.ts';
+import { finalFolder } from '../../helpers/builder/boots.ts';
+import { Dnsmasq } from '../../helpers/network/dnsmasq.ts';
+import { Lan } from '../../helpers/network/lan.ts';
+import { startLanPc } from '../../helpers/network/lan-pc.ts';
 
 const [BIOS, UEFI] = [0, 7];
 const IPXE = { http: 19, tftp: 21, bzImage: 24, pxe: 33, efi: 36 };

@@ -5,10 +5,10 @@ import path from 'node:path';
 import test from 'ava';
 import { endsWithUs } from '#builder/host/ends-with-us.ts';
 import { BootWatch } from '#builder/lab/boot-watch.ts';
-import { finalFolder } from '../../helpers/boots.ts';
-import { Dnsmasq } from '../../helpers/dnsmasq.ts';
-import { Lan, type LanHost } from '../../helpers/lan.ts';
-import { startLanPc } from '../../helpers/lan-pc.ts';
+import { finalFolder } from '../../helpers/builder/boots.ts';
+import { Dnsmasq } from '../../helpers/network/dnsmasq.ts';
+import { Lan, type LanHost } from '../../helpers/network/lan.ts';
+import { startLanPc } from '../../helpers/network/lan-pc.ts';
 
 const [ROOM, OFFICE] = [0, 1];
 const MAC = '52:54:00:09:00:11';

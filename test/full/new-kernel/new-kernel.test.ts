@@ -8,11 +8,11 @@ import { environmentSources } from '#builder/host/apt/debian-sources.ts';
 import { run } from '#builder/host/exec.ts';
 import type { MoveReport } from '#runtime/common/model/job/job.ts';
 import type { Manifest } from '#runtime/common/model/manifest.ts';
-import { finalFolder } from '../../helpers/boots.ts';
-import { aliceRuns, giveAlice } from '../../helpers/migration-checks.ts';
-import { buildIn, testMixedReleases } from '../../helpers/mixed-releases.ts';
-import { kernelDeb } from '../../helpers/own-kernel.ts';
-import { checkSpdx, type Spdx } from '../../helpers/spdx.ts';
+import { finalFolder } from '../../helpers/builder/boots.ts';
+import { aliceRuns, giveAlice } from '../../helpers/jobs/migration-checks.ts';
+import { buildIn, testMixedReleases } from '../../helpers/lab/mixed-releases.ts';
+import { kernelDeb } from '../../helpers/builder/own-kernel.ts';
+import { checkSpdx, type Spdx } from '../../helpers/builder/spdx.ts';
 
 const NEWER_CRIU = '/usr/lib/plumpos/criu-newer/';
 let built = { output: '', final: '' };

@@ -1,8 +1,8 @@
 // Jobs migrate between a Debian 13 head and nodes that were built with --suite bookworm.
 import path from 'node:path';
 import test from 'ava';
-import { moveLoopbackBacklog } from '../../helpers/loopback-backlog.ts';
-import { buildIn, testMixedReleases } from '../../helpers/mixed-releases.ts';
+import { moveLoopbackBacklog } from '../../helpers/jobs/loopback-backlog.ts';
+import { buildIn, testMixedReleases } from '../../helpers/lab/mixed-releases.ts';
 
 async function buildBookwormImage(directory: string): Promise<string> {
   await buildIn(directory, '--suite', 'bookworm');

@@ -1,10 +1,10 @@
 // A job with --cores has that many CPUs of its own, and unchanged programs see that number.
 import test from 'ava';
-import { installPrograms, packedPrograms } from '../../helpers/example-programs.ts';
-import { script } from '../../helpers/job-scripts.ts';
-import { upForJobs } from '../../helpers/jobs-room.ts';
-import { testNothingLeftBehind, untilAllCanMigrate } from '../../helpers/lab-fixtures.ts';
-import { LabUnderTest, nativeOr } from '../../helpers/lab.ts';
+import { installPrograms, packedPrograms } from '../../helpers/lab/example-programs.ts';
+import { script } from '../../helpers/jobs/job-scripts.ts';
+import { upForJobs } from '../../helpers/lab/jobs-room.ts';
+import { testNothingLeftBehind, untilAllCanMigrate } from '../../helpers/lab/lab-fixtures.ts';
+import { LabUnderTest, nativeOr } from '../../helpers/lab/lab.ts';
 
 const PACKAGES = ['libopenblas0-pthread', 'gojq', 'openjdk-21-jre-headless', 'librhino-java'];
 const PROGRAMS = ['nproc', 'openmp', 'openblas', 'python', 'go', 'jvm'];

@@ -2,11 +2,11 @@
 import test from 'ava';
 import type { ControlResult } from '#runtime/common/model/member/member-control.ts';
 import { POOL_DEFAULTS } from '#runtime/common/model/member/roles.ts';
-import { script } from '../../helpers/job-scripts.ts';
-import { lastSeq, movesAfter } from '../../helpers/lab-events.ts';
-import { testNothingLeftBehind, virtualLabForBalancing } from '../../helpers/lab-fixtures.ts';
-import { HOLD_SECONDS, Loops } from '../../helpers/loops.ts';
-import { roleSteps } from '../../helpers/role-steps.ts';
+import { script } from '../../helpers/jobs/job-scripts.ts';
+import { lastSeq, movesAfter } from '../../helpers/lab/lab-events.ts';
+import { testNothingLeftBehind, virtualLabForBalancing } from '../../helpers/lab/lab-fixtures.ts';
+import { HOLD_SECONDS, Loops } from '../../helpers/policy/loops.ts';
+import { roleSteps } from '../../helpers/policy/role-steps.ts';
 
 /** Prints whether the only job on a node is frozen, and its CPU weight. */
 const CGROUP_STATE = 'cd /sys/fs/cgroup/plumpos-jobs/*/ && echo $(cat cgroup.freeze cpu.weight)';

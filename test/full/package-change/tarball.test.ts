@@ -1,11 +1,11 @@
 // A head that joined from the last release's tarball changes to plumpos.deb, whose files join and leave never touch.
 import path from 'node:path';
 import test from 'ava';
-import { finalFolder } from '../../helpers/boots.ts';
-import { apt, DEB, headIsReady, packageState } from '../../helpers/head-package.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
-import { aliceRuns } from '../../helpers/migration-checks.ts';
-import { releasedHead } from '../../helpers/released-head.ts';
+import { finalFolder } from '../../helpers/builder/boots.ts';
+import { apt, DEB, headIsReady, packageState } from '../../helpers/tools/head-package.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
+import { aliceRuns } from '../../helpers/jobs/migration-checks.ts';
+import { releasedHead } from '../../helpers/tools/released-head.ts';
 
 const lab = new LabUnderTest();
 const alice = (command: string) => aliceRuns(lab, command);

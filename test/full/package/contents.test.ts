@@ -6,9 +6,9 @@ import test from 'ava';
 import { execa } from 'execa';
 import { openTools } from '#builder/host/open-tools.ts';
 import { VERSION } from '#runtime/common/base/version.ts';
-import { finalFolder } from '../../helpers/boots.ts';
-import { folderWith } from '../../helpers/folder-with.ts';
-import { DEB } from '../../helpers/head-package.ts';
+import { finalFolder } from '../../helpers/builder/boots.ts';
+import { folderWith } from '../../helpers/common/folder-with.ts';
+import { DEB } from '../../helpers/tools/head-package.ts';
 
 /** Enters an overlay on the tools, with the package unpacked. The arguments are a directory, the tools and the package. */
 const ENTER = `set -e

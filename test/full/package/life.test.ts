@@ -1,9 +1,9 @@
 // A head is installed from plumpos.deb, upgraded, removed, installed again and purged.
 import test from 'ava';
 import type { CheckpointReport } from '#runtime/common/model/job/checkpoint.ts';
-import { apt, DEB, headIsReady, newerPackage, packageState } from '../../helpers/head-package.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
-import { aliceRuns, giveAlice } from '../../helpers/migration-checks.ts';
+import { apt, DEB, headIsReady, newerPackage, packageState } from '../../helpers/tools/head-package.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
+import { aliceRuns, giveAlice } from '../../helpers/jobs/migration-checks.ts';
 
 const lab = new LabUnderTest();
 const alice = (command: string) => aliceRuns(lab, command);

@@ -1,7 +1,7 @@
 // The package's maintainer scripts respect what the PC's owner has chosen, starting from the files of commit daa67a7.
 import test from 'ava';
-import { HEAD_BUILD, labelled } from '../../helpers/head-build.ts';
-import { inOwnRoot } from '../../helpers/own-root.ts';
+import { HEAD_BUILD, labelled } from '../../helpers/tools/head-build.ts';
+import { inOwnRoot } from '../../helpers/tools/own-root.ts';
 
 /** A stand-in for systemd, whose state is in /tmp/enabled and /tmp/active. /tmp/calls lists each start and stop. */
 const SYSTEMD = `mkdir -p /run/systemd/system

@@ -1,10 +1,10 @@
 // A head on another network joins through one address, and runs and migrates jobs. The node n3 is the router.
 import test, { type ExecutionContext } from 'ava';
 import { PROTOCOL } from '#runtime/common/model/member/member.ts';
-import { upForJobs } from '../../helpers/jobs-room.ts';
-import { LabUnderTest, nativeOr } from '../../helpers/lab.ts';
-import { aliceRuns, giveAlice } from '../../helpers/migration-checks.ts';
-import { setProtocol } from '../../helpers/other-protocol.ts';
+import { upForJobs } from '../../helpers/lab/jobs-room.ts';
+import { LabUnderTest, nativeOr } from '../../helpers/lab/lab.ts';
+import { aliceRuns, giveAlice } from '../../helpers/jobs/migration-checks.ts';
+import { setProtocol } from '../../helpers/network/other-protocol.ts';
 
 const lab = new LabUnderTest();
 const ROOM = ['head alive', 'n1 alive', 'n2 alive'];

@@ -1,9 +1,9 @@
 // The processes of different jobs have different PIDs, whatever happens to the jobs and their members.
 import test from 'ava';
-import { killAgent } from '../../helpers/agents.ts';
-import { labForJobs, untilAllCanMigrate } from '../../helpers/lab-fixtures.ts';
-import { CAN_RUN_NATIVE } from '../../helpers/lab.ts';
-import { pidsOfBatch, smallestGap, startForker, testPidRanges } from '../../helpers/pid-cases.ts';
+import { killAgent } from '../../helpers/lab/agents.ts';
+import { labForJobs, untilAllCanMigrate } from '../../helpers/lab/lab-fixtures.ts';
+import { CAN_RUN_NATIVE } from '../../helpers/lab/lab.ts';
+import { pidsOfBatch, smallestGap, startForker, testPidRanges } from '../../helpers/jobs/pid-cases.ts';
 
 const lab = labForJobs();
 

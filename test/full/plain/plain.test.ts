@@ -1,7 +1,7 @@
 // The ordinary processes of a node migrate by themselves.
 import test from 'ava';
 import type { ProveReport } from '#runtime/tools/commands/prove/report.ts';
-import { virtualLabForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
+import { virtualLabForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
 
 const lab = virtualLabForJobs();
 

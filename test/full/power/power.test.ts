@@ -1,8 +1,8 @@
 // A head reboots nodes, switches them off while they have its jobs, wakes them, and writes a bug report.
 import test from 'ava';
-import { framesOf } from '../../helpers/captured.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
-import { aliceRuns, giveAlice } from '../../helpers/migration-checks.ts';
+import { framesOf } from '../../helpers/network/captured.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
+import { aliceRuns, giveAlice } from '../../helpers/jobs/migration-checks.ts';
 
 const lab = new LabUnderTest();
 const capture = lab.file('capture.pcap');

@@ -1,11 +1,11 @@
 // Jobs migrate by pre-copy, also through a firewall and with a fault in a round, and checkpoints are incremental.
 import test from 'ava';
-import { checkpointSteps, RIGHT_OUTPUT } from '../../helpers/checkpoint-steps.ts';
-import { WORST } from '../../helpers/faulty-move/worst.ts';
-import { testWorstCase } from '../../helpers/faulty-move/worst-test.ts';
-import { script } from '../../helpers/job-scripts.ts';
-import { virtualLabForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
-import { expectWholeAfterPrecopy } from '../../helpers/migration-checks.ts';
+import { checkpointSteps, RIGHT_OUTPUT } from '../../helpers/policy/checkpoint-steps.ts';
+import { WORST } from '../../helpers/jobs/faulty-move/worst.ts';
+import { testWorstCase } from '../../helpers/jobs/faulty-move/worst-test.ts';
+import { script } from '../../helpers/jobs/job-scripts.ts';
+import { virtualLabForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
+import { expectWholeAfterPrecopy } from '../../helpers/jobs/migration-checks.ts';
 
 const lab = virtualLabForJobs();
 

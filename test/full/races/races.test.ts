@@ -1,8 +1,8 @@
 // Migrates jobs that are frozen at awkward moments: in a fork or an exec, with exiting threads or with replaced files.
 import path from 'node:path';
 import test from 'ava';
-import { inPython, script } from '../../helpers/job-scripts.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
+import { inPython, script } from '../../helpers/jobs/job-scripts.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
 
 const MOVES = 12;
 const KILL_CRIU = path.resolve(import.meta.dirname, '../../fixtures/soak/kill-criu.sh');

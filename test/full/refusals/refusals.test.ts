@@ -1,9 +1,9 @@
 // Placement copes with a member that refuses jobs, and a batch with one that is cut off.
 import test from 'ava';
-import { failAt, faultyAgents } from '../../helpers/agents.ts';
-import { jobFile } from '../../helpers/job-scripts.ts';
-import { labForBalancing } from '../../helpers/lab-fixtures.ts';
-import { jobsOf, Loops } from '../../helpers/loops.ts';
+import { failAt, faultyAgents } from '../../helpers/lab/agents.ts';
+import { jobFile } from '../../helpers/jobs/job-scripts.ts';
+import { labForBalancing } from '../../helpers/lab/lab-fixtures.ts';
+import { jobsOf, Loops } from '../../helpers/policy/loops.ts';
 
 const lab = labForBalancing();
 const ctl = (name: string, ...args: string[]) => lab.on(name, 'plumpos', 'ctl', ...args);

@@ -1,10 +1,10 @@
 // The roles and the limits for guests steer the balancer of a real cluster. In each test, the load alone would make it
 // act differently: the head has four CPU-bound jobs, and all three members have one CPU of the same speed.
 import test from 'ava';
-import { equallyFast, JUMBO_FRAMES } from '../../helpers/jobs-room.ts';
-import { LabUnderTest, nativeOr } from '../../helpers/lab.ts';
-import { HOLD_SECONDS, Loops } from '../../helpers/loops.ts';
-import { roleSteps } from '../../helpers/role-steps.ts';
+import { equallyFast, JUMBO_FRAMES } from '../../helpers/lab/jobs-room.ts';
+import { LabUnderTest, nativeOr } from '../../helpers/lab/lab.ts';
+import { HOLD_SECONDS, Loops } from '../../helpers/policy/loops.ts';
+import { roleSteps } from '../../helpers/policy/role-steps.ts';
 
 const lab = new LabUnderTest();
 const { set, untilN2HasOne } = roleSteps(lab);

@@ -1,6 +1,6 @@
 // A room of 50 native members, whose head runs a large batch through faults.
 import test from 'ava';
-import { LabUnderTest } from '../../helpers/lab.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
 
 const JOBS = 2000;
 const NODES = Array.from({ length: 49 }, (_, k) => `n${k + 1}`);

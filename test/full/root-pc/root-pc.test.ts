@@ -5,7 +5,7 @@ import { startAvaPc } from '#builder/lab/ava-in-pc.ts';
 
 const root = path.resolve(import.meta.dirname, '../../..');
 /** This test mounts a file system, so it needs root. */
-const ROOT_TEST = 'test/integration/remove-directory.test.ts';
+const ROOT_TEST = 'test/integration/tools/remove-directory.test.ts';
 
 test('an unprivileged user can run tests that need root in a VM', async (t) => {
   const { signal } = new AbortController();

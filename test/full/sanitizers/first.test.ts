@@ -2,8 +2,8 @@
 import { readFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
-import { nativePrograms } from '../../helpers/member-programs.ts';
-import { REPORTS_DIRECTORY, SANITIZED, sanitizerReports } from '../../helpers/sanitizer-settings.ts';
+import { nativePrograms } from '../../helpers/system/member-programs.ts';
+import { REPORTS_DIRECTORY, SANITIZED, sanitizerReports } from '../../helpers/system/sanitizer-settings.ts';
 
 test('the programs under test contain both sanitizers', async (t) => {
   rmSync(REPORTS_DIRECTORY, { recursive: true, force: true });

@@ -2,9 +2,9 @@
 import test from 'ava';
 import { encodeRequest } from '#runtime/network/nic/wire/codec.ts';
 import { numberOption, OPTION, readOptions, textOption } from '#runtime/network/nic/wire/options.ts';
-import { bootRoom, macOf } from '../../helpers/boot-room.ts';
-import { dhcpAnswer, dhcpMessage } from '../../helpers/dhcp-answer.ts';
-import { Dnsmasq } from '../../helpers/dnsmasq.ts';
+import { bootRoom, macOf } from '../../helpers/tools/boot-room.ts';
+import { dhcpAnswer, dhcpMessage } from '../../helpers/network/dhcp-answer.ts';
+import { Dnsmasq } from '../../helpers/network/dnsmasq.ts';
 
 const SERVE = ['serve', '--interface', 'eth0'];
 const WITH_DHCP = [...SERVE, '--dhcp', '10.9.0.50-10.9.0.59'];

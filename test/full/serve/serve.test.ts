@@ -6,9 +6,9 @@ import { execa } from 'execa';
 import { largeTmp } from '#builder/host/large-tmp.ts';
 import { readKeyFile } from '#runtime/system/linux/files/key-file.ts';
 import { encodeJoinCode } from '#runtime/common/model/join-code.ts';
-import { finalFolder } from '../../helpers/boots.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
-import { buildSlurmImage } from '../../helpers/slurm-image.ts';
+import { finalFolder } from '../../helpers/builder/boots.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
+import { buildSlurmImage } from '../../helpers/builder/slurm-image.ts';
 
 const HEAD = '10.77.0.201';
 const lab = new LabUnderTest();

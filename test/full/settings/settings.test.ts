@@ -1,7 +1,7 @@
 // The settings of `plumpos ctl` steer the balancer of a real cluster.
 import test from 'ava';
-import { labForBalancing } from '../../helpers/lab-fixtures.ts';
-import { HOLD_SECONDS, jobsOf, Loops, describeCounts } from '../../helpers/loops.ts';
+import { labForBalancing } from '../../helpers/lab/lab-fixtures.ts';
+import { HOLD_SECONDS, jobsOf, Loops, describeCounts } from '../../helpers/policy/loops.ts';
 
 const lab = labForBalancing();
 const asAlice = (text: string) => lab.as('head', 'alice', text);

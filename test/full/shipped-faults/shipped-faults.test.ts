@@ -1,7 +1,7 @@
 // Repeats the worst fault of a migration in virtual PCs, whose nodes have disks.
-import { WORST } from '../../helpers/faulty-move/worst.ts';
-import { testWorstCase } from '../../helpers/faulty-move/worst-test.ts';
-import { labWithDisks, testDisksUnchanged, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
+import { WORST } from '../../helpers/jobs/faulty-move/worst.ts';
+import { testWorstCase } from '../../helpers/jobs/faulty-move/worst-test.ts';
+import { labWithDisks, testDisksUnchanged, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
 
 const { lab, disks } = labWithDisks();
 

@@ -1,11 +1,11 @@
 // Repeats some native tests on the shipped kernel and CRIU. The native lab has this machine's kernel and a newer CRIU.
 import test from 'ava';
-import { checkpointSteps, RIGHT_OUTPUT } from '../../helpers/checkpoint-steps.ts';
-import { testCapturedState, testFilesAsAtHome } from '../../helpers/kernel-cases.ts';
-import { testNothingLeftBehind, virtualLabForJobs } from '../../helpers/lab-fixtures.ts';
-import { testPidRanges } from '../../helpers/pid-cases.ts';
-import { userShell } from '../../helpers/user-shell.ts';
-import { testZdtmIn } from '../../helpers/zdtm-tests.ts';
+import { checkpointSteps, RIGHT_OUTPUT } from '../../helpers/policy/checkpoint-steps.ts';
+import { testCapturedState, testFilesAsAtHome } from '../../helpers/jobs/kernel-cases.ts';
+import { testNothingLeftBehind, virtualLabForJobs } from '../../helpers/lab/lab-fixtures.ts';
+import { testPidRanges } from '../../helpers/jobs/pid-cases.ts';
+import { userShell } from '../../helpers/lab/user-shell.ts';
+import { testZdtmIn } from '../../helpers/policy/zdtm-tests.ts';
 
 const lab = virtualLabForJobs();
 

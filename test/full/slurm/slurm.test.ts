@@ -1,9 +1,9 @@
 // Slurm's commands run ordinary jobs, and report them as Slurm does.
 import test from 'ava';
-import { killAgent } from '../../helpers/agents.ts';
-import { upForJobs } from '../../helpers/jobs-room.ts';
-import { LabUnderTest, nativeOr } from '../../helpers/lab.ts';
-import { scriptFile, userShell } from '../../helpers/user-shell.ts';
+import { killAgent } from '../../helpers/lab/agents.ts';
+import { upForJobs } from '../../helpers/lab/jobs-room.ts';
+import { LabUnderTest, nativeOr } from '../../helpers/lab/lab.ts';
+import { scriptFile, userShell } from '../../helpers/lab/user-shell.ts';
 
 const NODES = ['n1', 'n2'];
 const lab = new LabUnderTest();

@@ -1,10 +1,10 @@
 // The balancer spreads work over equal, unequal and newly joined members.
 import test from 'ava';
 import type { ProveReport } from '#runtime/tools/commands/prove/report.ts';
-import type { Counts } from '../../helpers/loops.ts';
-import { lastSeq, movesAfter } from '../../helpers/lab-events.ts';
-import { labForBalancing } from '../../helpers/lab-fixtures.ts';
-import { countsOf, endLoops, jobsOf, startLoops, describeCounts } from '../../helpers/loops.ts';
+import type { Counts } from '../../helpers/policy/loops.ts';
+import { lastSeq, movesAfter } from '../../helpers/lab/lab-events.ts';
+import { labForBalancing } from '../../helpers/lab/lab-fixtures.ts';
+import { countsOf, endLoops, jobsOf, startLoops, describeCounts } from '../../helpers/policy/loops.ts';
 
 const lab = labForBalancing();
 const ctl = (name: string, ...args: string[]) => lab.on(name, 'plumpos', 'ctl', ...args);

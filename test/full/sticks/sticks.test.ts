@@ -4,8 +4,8 @@ import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { largeTmp } from '#builder/host/large-tmp.ts';
 import type { BootRequest } from '#builder/lab/boot-request.ts';
-import { finalFolder, withBoot } from '../../helpers/boots.ts';
-import { exfatStick, fatStick } from '../../helpers/sticks.ts';
+import { finalFolder, withBoot } from '../../helpers/builder/boots.ts';
+import { exfatStick, fatStick } from '../../helpers/builder/sticks.ts';
 
 const iso = path.join(finalFolder, 'plumpos.iso');
 const directory = mkdtempSync(path.join(largeTmp(), 'plumpos-sticks-'));

@@ -1,8 +1,8 @@
 // Runs `plumpos stress` on a head and on a node, and interrupts it.
 import test, { type ExecutionContext } from 'ava';
 import type { StressResult } from '#runtime/tools/commands/stress/result.ts';
-import { jobFile } from '../../helpers/job-scripts.ts';
-import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
+import { jobFile } from '../../helpers/jobs/job-scripts.ts';
+import { labForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
 
 const lab = labForJobs();
 const REPORT = '/tmp/report.html';

@@ -1,8 +1,8 @@
 // Jobs on nodes keep their home's PIDs, names and ports, also when they migrate.
 import test from 'ava';
-import { withoutMoves } from '../../helpers/job-output.ts';
-import { jobFile, script } from '../../helpers/job-scripts.ts';
-import { labForJobs, testNothingLeftBehind } from '../../helpers/lab-fixtures.ts';
+import { withoutMoves } from '../../helpers/jobs/job-output.ts';
+import { jobFile, script } from '../../helpers/jobs/job-scripts.ts';
+import { labForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
 
 const lab = labForJobs();
 const asAlice = (text: string) => lab.as('head', 'alice', text);

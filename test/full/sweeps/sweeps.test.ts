@@ -1,10 +1,10 @@
 // A detached sweep belongs to the head: it outlives its terminal, its processes, the agent and a power cut.
 import test from 'ava';
 import type { SweepView } from '#runtime/common/model/job/submission.ts';
-import { killAgent } from '../../helpers/agents.ts';
-import { upForJobs } from '../../helpers/jobs-room.ts';
-import { LabUnderTest, nativeOr } from '../../helpers/lab.ts';
-import { scriptFile, userShell } from '../../helpers/user-shell.ts';
+import { killAgent } from '../../helpers/lab/agents.ts';
+import { upForJobs } from '../../helpers/lab/jobs-room.ts';
+import { LabUnderTest, nativeOr } from '../../helpers/lab/lab.ts';
+import { scriptFile, userShell } from '../../helpers/lab/user-shell.ts';
 
 const NODES = ['n1', 'n2'];
 const lab = new LabUnderTest();

@@ -1,8 +1,8 @@
 // Jobs use every core of the cluster before a second thread. Each member has one core with two threads.
 import test from 'ava';
-import { equallyFast, JUMBO_FRAMES } from '../../helpers/jobs-room.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
-import { jobsOf, Loops } from '../../helpers/loops.ts';
+import { equallyFast, JUMBO_FRAMES } from '../../helpers/lab/jobs-room.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
+import { jobsOf, Loops } from '../../helpers/policy/loops.ts';
 
 const MEMBERS = ['head', 'n1'];
 const lab = new LabUnderTest();

@@ -1,9 +1,9 @@
 // A sweep on three members gives the result that the same commands give side by side on one PC.
 import test from 'ava';
-import { installPrograms, packedPrograms } from '../../helpers/example-programs.ts';
-import { upForJobs } from '../../helpers/jobs-room.ts';
-import { CAN_RUN_NATIVE, LabUnderTest } from '../../helpers/lab.ts';
-import { scriptFile, userShell } from '../../helpers/user-shell.ts';
+import { installPrograms, packedPrograms } from '../../helpers/lab/example-programs.ts';
+import { upForJobs } from '../../helpers/lab/jobs-room.ts';
+import { CAN_RUN_NATIVE, LabUnderTest } from '../../helpers/lab/lab.ts';
+import { scriptFile, userShell } from '../../helpers/lab/user-shell.ts';
 import { type Habit, HABIT_PACKAGES, HABITS, SCRATCH_BY_PID } from './habits.ts';
 
 const XARGS = 'seq 8 | xargs -P 4 -I {} sh -c "$(cat command)"';

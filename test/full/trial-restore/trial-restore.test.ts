@@ -1,10 +1,10 @@
 // A checkpoint is tested without any harm to its job, and one that is unusable costs neither the job nor the one before.
 import test from 'ava';
-import { failAt, faultyAgents, goOn, hasFailedAt, killAgent } from '../../helpers/agents.ts';
-import { checkpointSteps } from '../../helpers/checkpoint-steps.ts';
-import { LabUnderTest, nativeOr } from '../../helpers/lab.ts';
-import { testNothingLeftBehind, untilAllCanMigrate } from '../../helpers/lab-fixtures.ts';
-import { aliceRuns, giveAlice } from '../../helpers/migration-checks.ts';
+import { failAt, faultyAgents, goOn, hasFailedAt, killAgent } from '../../helpers/lab/agents.ts';
+import { checkpointSteps } from '../../helpers/policy/checkpoint-steps.ts';
+import { LabUnderTest, nativeOr } from '../../helpers/lab/lab.ts';
+import { testNothingLeftBehind, untilAllCanMigrate } from '../../helpers/lab/lab-fixtures.ts';
+import { aliceRuns, giveAlice } from '../../helpers/jobs/migration-checks.ts';
 
 const MEMBERS = ['head', 'n1', 'n2'];
 const ALL_ALIVE = MEMBERS.map((name) => `${name} alive`);

@@ -3,10 +3,10 @@ import test from 'ava';
 import type { JobPlan } from '../../soak/migrate/kinds.ts';
 import { JobsOnHead } from '../../soak/migrate/jobs-on-head.ts';
 import { judge } from '../../soak/migrate/verdict.ts';
-import { killAgent } from '../../helpers/agents.ts';
-import { lastSeq, movesAfter } from '../../helpers/lab-events.ts';
-import { virtualLabForBalancing } from '../../helpers/lab-fixtures.ts';
-import { jobsOf, Loops, describeCounts } from '../../helpers/loops.ts';
+import { killAgent } from '../../helpers/lab/agents.ts';
+import { lastSeq, movesAfter } from '../../helpers/lab/lab-events.ts';
+import { virtualLabForBalancing } from '../../helpers/lab/lab-fixtures.ts';
+import { jobsOf, Loops, describeCounts } from '../../helpers/policy/loops.ts';
 
 const lab = virtualLabForBalancing();
 const asAlice = (text: string) => lab.as('head', 'alice', text);

@@ -1,12 +1,12 @@
 // A head of the release 1f9c6b28 is upgraded, keeps what it has stored, and answers with the same fields.
 import path from 'node:path';
 import test from 'ava';
-import { finalFolder } from '../../helpers/boots.ts';
-import { checkpointSteps } from '../../helpers/checkpoint-steps.ts';
-import { fieldsOf } from '../../helpers/json-fields.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
-import { aliceRuns } from '../../helpers/migration-checks.ts';
-import { releasedHead } from '../../helpers/released-head.ts';
+import { finalFolder } from '../../helpers/builder/boots.ts';
+import { checkpointSteps } from '../../helpers/policy/checkpoint-steps.ts';
+import { fieldsOf } from '../../helpers/common/json-fields.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
+import { aliceRuns } from '../../helpers/jobs/migration-checks.ts';
+import { releasedHead } from '../../helpers/tools/released-head.ts';
 
 const ROUTES = `status nodes speed ctl members/ctl shares queue places checkpoints auto history/jobs
   history/marks`.split(/\s+/);

@@ -1,11 +1,11 @@
 // A node on battery sends its guests away, and a head reboots nodes whose protocol is not its own.
 import test from 'ava';
 import { FIRST_DIRECT_PROTOCOL, PROTOCOL } from '#runtime/common/model/member/member.ts';
-import { finalFolder } from '../../helpers/boots.ts';
-import { upForJobs } from '../../helpers/jobs-room.ts';
-import { LabUnderTest, nativeOr } from '../../helpers/lab.ts';
-import { aliceRuns, giveAlice } from '../../helpers/migration-checks.ts';
-import { setProtocol } from '../../helpers/other-protocol.ts';
+import { finalFolder } from '../../helpers/builder/boots.ts';
+import { upForJobs } from '../../helpers/lab/jobs-room.ts';
+import { LabUnderTest, nativeOr } from '../../helpers/lab/lab.ts';
+import { aliceRuns, giveAlice } from '../../helpers/jobs/migration-checks.ts';
+import { setProtocol } from '../../helpers/network/other-protocol.ts';
 
 const lab = new LabUnderTest();
 const SUPPLIES = '/sys/class/power_supply';

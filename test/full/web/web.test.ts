@@ -1,12 +1,12 @@
 // A real head serves the page: a job is started and dragged between two nodes, and `ctl --on` and the history work.
 import test from 'ava';
 import type { ControlResult } from '#runtime/common/model/member/member-control.ts';
-import { killAgent } from '../../helpers/agents.ts';
-import { startBrowser } from '../../helpers/browser.ts';
-import { labForJobs } from '../../helpers/lab-fixtures.ts';
-import { tunnelTo } from '../../helpers/lab-tunnel.ts';
-import { jobsOf } from '../../helpers/loops.ts';
-import { dotOf, holdOver, memberOf, notice } from '../../helpers/web-page.ts';
+import { killAgent } from '../../helpers/lab/agents.ts';
+import { startBrowser } from '../../helpers/tools/browser.ts';
+import { labForJobs } from '../../helpers/lab/lab-fixtures.ts';
+import { tunnelTo } from '../../helpers/lab/lab-tunnel.ts';
+import { jobsOf } from '../../helpers/policy/loops.ts';
+import { dotOf, holdOver, memberOf, notice } from '../../helpers/tools/web-page.ts';
 
 const TIMEOUT_MS = 180_000;
 /** Counts without a gap or a repetition for as long as the file `counting` exists. */

@@ -9,7 +9,7 @@ import { openSupplies, resolveOnce } from '#builder/lab/supplies.ts';
 import { unpackPackages } from '#builder/steps/unpack-packages.ts';
 import type { Manifest } from '#runtime/common/model/manifest.ts';
 import type { Status } from '#runtime/common/model/member/status.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
 
 const [SSID, PASSPHRASE] = ['Café "2" $net', ` it's a "secret" #1 ü `];
 const lab = new LabUnderTest();

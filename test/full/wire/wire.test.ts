@@ -5,9 +5,9 @@ import path from 'node:path';
 import test from 'ava';
 import { deriveKey } from '#runtime/common/model/derive-key.ts';
 import { decodeJoinCode, encodeJoinCode } from '#runtime/common/model/join-code.ts';
-import { killAgent } from '../../helpers/agents.ts';
-import { framesOf, kindOf } from '../../helpers/captured.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
+import { killAgent } from '../../helpers/lab/agents.ts';
+import { framesOf, kindOf } from '../../helpers/network/captured.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
 
 const root = path.resolve(import.meta.dirname, '../../..');
 const lab = new LabUnderTest();

@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
-import { installPrograms, packedPrograms } from '../../helpers/example-programs.ts';
-import { upForJobs } from '../../helpers/jobs-room.ts';
-import { CAN_RUN_NATIVE, LabUnderTest } from '../../helpers/lab.ts';
-import { scriptFile, userShell } from '../../helpers/user-shell.ts';
+import { installPrograms, packedPrograms } from '../../helpers/lab/example-programs.ts';
+import { upForJobs } from '../../helpers/lab/jobs-room.ts';
+import { CAN_RUN_NATIVE, LabUnderTest } from '../../helpers/lab/lab.ts';
+import { scriptFile, userShell } from '../../helpers/lab/user-shell.ts';
 
 const PACKAGES = [
   'r-cran-batchtools',

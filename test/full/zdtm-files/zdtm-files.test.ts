@@ -1,5 +1,5 @@
 // CRIU's zdtm tests of deleted files, locks, socket pairs and timers pass after a capture and a migration.
-import { testZdtm } from '../../helpers/zdtm-tests.ts';
+import { testZdtm } from '../../helpers/policy/zdtm-tests.ts';
 
 const MOVED = `child_subreaper_existing_child dumpable01 fd fifo-ghost file_attr file_locks00 file_locks05 link10
   opath_file posix_timers pthread_timers pthread_timers_h signalfd00 sockets02 sockets_spair stopped01 stopped02 stopped12 time timerfd umask00

@@ -1,5 +1,5 @@
 // CRIU's zdtm tests run as ordinary processes, are captured and migrated, and then check their own kernel state.
-import { testZdtm } from '../../helpers/zdtm-tests.ts';
+import { testZdtm } from '../../helpers/policy/zdtm-tests.ts';
 
 const MOVED = `busyloop00 child_subreaper clone_fs cwd00 eventfs00 fd_offset file_append file_cloexec file_shared
   fpu00 fpu02 futex membarrier mmx00 oom_score_adj pdeath_sig pipe00 pipe01 pipe02 pipe03 poll pstree

@@ -1,7 +1,7 @@
 // Drives `plumpos soak balance`: starts the arriving jobs, and collects moves, idle times and verdicts.
 import { setTimeout as wait } from 'node:timers/promises';
 import type { JobView } from '#runtime/common/model/job/job.ts';
-import type { LabUnderTest } from '../../helpers/lab.ts';
+import type { LabUnderTest } from '../../helpers/lab/lab.ts';
 import { JobsOnHead } from '../migrate/jobs-on-head.ts';
 import type { JobPlan } from '../migrate/kinds.ts';
 import { EMULATED } from '../migrate/pace.ts';

@@ -1,7 +1,7 @@
 // Runs a batch of short jobs on the head while faults hit the members, and counts how often each job ran and answered.
 import { seededRandom } from '#runtime/common/base/seeded-random.ts';
-import { KILL_RELAY, KILL_RUNNERS, killAgent } from '../../helpers/agents.ts';
-import type { LabUnderTest } from '../../helpers/lab.ts';
+import { KILL_RELAY, KILL_RUNNERS, killAgent } from '../../helpers/lab/agents.ts';
+import type { LabUnderTest } from '../../helpers/lab/lab.ts';
 
 export interface BatchPlan {
   readonly nodes: readonly string[];

@@ -1,8 +1,8 @@
 // Provides the lab that a soak test runs in.
 import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { Io } from '#runtime/common/cli/verb.ts';
-import { upForJobs } from '../../helpers/jobs-room.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
+import { upForJobs } from '../../helpers/lab/jobs-room.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
 
 const HOME = 'head';
 

@@ -2,7 +2,7 @@
 import { runProgram } from '#runtime/common/cli/cli.ts';
 import type { Io, Verb } from '#runtime/common/cli/verb.ts';
 import { VERSION } from '#runtime/common/base/version.ts';
-import { scriptIo } from '../../helpers/script-io.ts';
+import { scriptIo } from '../../helpers/common/script-io.ts';
 
 /** Runs `soak NAME` with this process's arguments and exits with its status. */
 export async function runSoak(verb: Verb): Promise<never> {

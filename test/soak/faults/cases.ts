@@ -6,7 +6,7 @@ import {
   MACHINES,
   type Place,
   type Trial,
-} from '../../helpers/faulty-move/trial.ts';
+} from '../../helpers/jobs/faulty-move/trial.ts';
 import { seededRandom } from '#runtime/common/base/seeded-random.ts';
 
 /** A trial with its name, `PHASE: FAULT`. Users select cases by name, so the names must not change. */

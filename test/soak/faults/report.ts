@@ -1,5 +1,5 @@
 // Summarises the results of `plumpos soak faults` as JSON and as text.
-import { LOST_STATUS, type Wrong } from '../../helpers/faulty-move/verdict.ts';
+import { LOST_STATUS, type Wrong } from '../../helpers/jobs/faulty-move/verdict.ts';
 
 /** The result of one case. */
 export interface Result {

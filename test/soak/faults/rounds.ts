@@ -1,5 +1,5 @@
 // Groups fault cases into rounds, so that one slow fault such as a power cut serves several cases.
-import type { HeldTrial } from '../../helpers/faulty-move/trial.ts';
+import type { HeldTrial } from '../../helpers/jobs/faulty-move/trial.ts';
 import type { Case } from './cases.ts';
 
 /** Cases that run concurrently and share one fault. */

@@ -1,11 +1,11 @@
 // Runs rounds of fault cases in a lab, with a timeout per round and a restart of the lab after a failure.
 import { messageOf } from '#runtime/common/base/errors.ts';
-import { agentLog, faultyAgents } from '../../helpers/agents.ts';
-import { agentsThatFail, settled } from '../../helpers/faulty-move/blows.ts';
-import { play, playHeld } from '../../helpers/faulty-move/play.ts';
-import { MACHINES, type Trial } from '../../helpers/faulty-move/trial.ts';
-import { judge, type Outcome } from '../../helpers/faulty-move/verdict.ts';
-import { LabUnderTest } from '../../helpers/lab.ts';
+import { agentLog, faultyAgents } from '../../helpers/lab/agents.ts';
+import { agentsThatFail, settled } from '../../helpers/jobs/faulty-move/blows.ts';
+import { play, playHeld } from '../../helpers/jobs/faulty-move/play.ts';
+import { MACHINES, type Trial } from '../../helpers/jobs/faulty-move/trial.ts';
+import { judge, type Outcome } from '../../helpers/jobs/faulty-move/verdict.ts';
+import { LabUnderTest } from '../../helpers/lab/lab.ts';
 import { stopwatch } from '../common/soak-program.ts';
 import type { Result } from './report.ts';
 import { mayHold, type Round } from './rounds.ts';

@@ -2,8 +2,8 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { agentLog } from '../../helpers/agents.ts';
-import type { LabUnderTest } from '../../helpers/lab.ts';
+import { agentLog } from '../../helpers/lab/agents.ts';
+import type { LabUnderTest } from '../../helpers/lab/lab.ts';
 
 const LOG_LINES_KEPT = 2000;
 const LINES_SHOWN = 12;

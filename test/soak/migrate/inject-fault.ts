@@ -1,6 +1,6 @@
 // Injects the faults of `plumpos soak migrate` into a lab, repairs them, and notes which jobs they may end.
-import { KILL_RELAY, killAgent, killCriu } from '../../helpers/agents.ts';
-import type { LabUnderTest } from '../../helpers/lab.ts';
+import { KILL_RELAY, killAgent, killCriu } from '../../helpers/lab/agents.ts';
+import type { LabUnderTest } from '../../helpers/lab/lab.ts';
 import type { LiveJob } from './live-job.ts';
 import type { Fault, Setting } from './plan.ts';
 

@@ -1,6 +1,6 @@
 // Classifies the agent's answer to a migration request for the soak report.
 import type { MoveReport } from '#runtime/common/model/job/job.ts';
-import type { AgentAnswer } from '../../helpers/agent-lines.ts';
+import type { AgentAnswer } from '../../helpers/lab/agent-lines.ts';
 
 export type MoveResult =
   | ({ readonly kind: 'done' } & Pick<MoveReport, 'from' | 'to' | 'frozenMs' | 'totalMs'>)

@@ -1,6 +1,6 @@
 // Drives `plumpos soak migrate`. Each slot runs one job after the other and keeps moving it, while faults are injected.
-import type { LabUnderTest } from '../../helpers/lab.ts';
-import { leftOver } from '../../helpers/left-over.ts';
+import type { LabUnderTest } from '../../helpers/lab/lab.ts';
+import { leftOver } from '../../helpers/lab/left-over.ts';
 import { Evidence } from './evidence.ts';
 import { faultText, Injector } from './inject-fault.ts';
 import { JobsOnHead } from './jobs-on-head.ts';

@@ -3,7 +3,7 @@ import test from 'ava';
 import { CachedChecks } from '#runtime/agent/cached-checks.ts';
 import { sleep } from '#runtime/common/base/clock.ts';
 import type { Check } from '#runtime/common/model/member/status.ts';
-import { VirtualClock } from '../../helpers/virtual-clock.ts';
+import { VirtualClock } from '../../helpers/common/virtual-clock.ts';
 
 test('a failed check is reused for a moment, and clears once the problem is fixed', async (t) => {
   const clock = new VirtualClock();

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
 import { LogCut } from '#runtime/agent/log-cut.ts';
-import { VirtualClock } from '../../helpers/virtual-clock.ts';
+import { VirtualClock } from '../../helpers/common/virtual-clock.ts';
 
 test('a large log is truncated to its most recent part, and a missing log is ignored', (t) => {
   const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-log-'));

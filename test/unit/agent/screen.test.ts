@@ -6,7 +6,7 @@ import type { NodeView } from '#runtime/common/model/member/member.ts';
 import type { Status } from '#runtime/common/model/member/status.ts';
 import { networkCheck } from '#runtime/agent/member-status.ts';
 import { Screen, screenText } from '#runtime/agent/screen.ts';
-import { VirtualClock } from '../../helpers/virtual-clock.ts';
+import { VirtualClock } from '../../helpers/common/virtual-clock.ts';
 
 test('the screen is refreshed periodically even without events', (t) => {
   const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-screen-'));

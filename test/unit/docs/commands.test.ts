@@ -5,7 +5,7 @@ import { builderVerbs } from '#builder/commands/verbs.ts';
 import { toolVerbs } from '#runtime/tools/commands/verbs.ts';
 import { verbNames } from '#runtime/common/cli/cli.ts';
 import { MEMBER_VERBS, WORKSTATION_VERBS } from '#runtime/common/cli/other-verbs.ts';
-import { commandsPage } from '../../helpers/commands-page.ts';
+import { commandsPage } from '../../helpers/docs/commands-page.ts';
 
 const file = new URL('../../../docs/commands.md', import.meta.url);
 const verbs = [...builderVerbs, ...toolVerbs];

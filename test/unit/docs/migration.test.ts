@@ -1,9 +1,9 @@
 // Checks, and on request regenerates, the tables of what can migrate.
 import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import { MIGRATION } from '../../helpers/migration-rows.ts';
-import { limitsTables, openMosixTable } from '../../helpers/migration-tables.ts';
-import { testFinder } from '../../helpers/test-titles.ts';
+import { MIGRATION } from '../../helpers/docs/migration-rows.ts';
+import { limitsTables, openMosixTable } from '../../helpers/docs/migration-tables.ts';
+import { testFinder } from '../../helpers/docs/test-titles.ts';
 
 const GENERATED = /(?<=<!-- generated from test\/helpers\/migration-rows\.ts -->\n)[^]*?(?=<!-- end -->)/;
 const TABLES = { 'docs/limits.md': limitsTables, 'docs/openmosix.md': openMosixTable };

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { type MonView, monPicture } from '#runtime/tools/commands/mon/mon-picture.ts';
 import type { NodeView } from '#runtime/common/model/member/member.ts';
-import { SEEN_MEMBERS, SEEN_MOVES } from '../../helpers/seen-members.ts';
+import { SEEN_MEMBERS, SEEN_MOVES } from '../../helpers/docs/seen-members.ts';
 
 const VIEW: MonView = { kind: 'load', dead: true, totals: false, from: 0 };
 const file = new URL('../../../docs/operating.md', import.meta.url);

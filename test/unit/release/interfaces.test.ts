@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { ALL_ROUTES } from '#runtime/agent/http/server.ts';
-import { agentMetrics } from '../../helpers/agent-metrics.ts';
+import { agentMetrics } from '../../helpers/docs/agent-metrics.ts';
 
 function missing(list: string, current: readonly string[]): string[] {
   const released = readFileSync(new URL(`../../fixtures/head-1f9c6b28/${list}`, import.meta.url), 'utf8');

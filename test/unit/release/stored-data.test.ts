@@ -10,7 +10,7 @@ import { JobLog } from '#runtime/tools/commands/batch/job-log.ts';
 import { History } from '#runtime/policy/history/history.ts';
 import { JobFiles } from '#runtime/jobs/home/journal.ts';
 import { Shares } from '#runtime/jobs/mfs/shares.ts';
-import { endedJob } from '../../helpers/ended-job.ts';
+import { endedJob } from '../../helpers/jobs/ended-job.ts';
 
 const copy = mkdtempSync(path.join(os.tmpdir(), 'plumpos-release-'));
 const state = (name: string) => path.join(copy, 'state', name);

@@ -1,6 +1,6 @@
 // Tests the coverage of the fault table and its grouping into rounds.
 import test from 'ava';
-import { isOwnBlow } from '../../helpers/faulty-move/trial.ts';
+import { isOwnBlow } from '../../helpers/jobs/faulty-move/trial.ts';
 import { allCases, type Case, runsNatively, shuffled } from '../../soak/faults/cases.ts';
 import { groupIntoRounds } from '../../soak/faults/rounds.ts';
 

@@ -1,7 +1,7 @@
 // Tests how the outcome of a migration with an injected fault is judged.
 import test from 'ava';
-import type { Trial } from '../../helpers/faulty-move/trial.ts';
-import { judge, type Outcome } from '../../helpers/faulty-move/verdict.ts';
+import type { Trial } from '../../helpers/jobs/faulty-move/trial.ts';
+import { judge, type Outcome } from '../../helpers/jobs/faulty-move/verdict.ts';
 
 const whole: Outcome = {
   status: 7,

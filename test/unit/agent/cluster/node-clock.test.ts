@@ -3,7 +3,7 @@ import { PlumpError } from '#runtime/common/base/errors.ts';
 import { makeLog } from '#runtime/common/base/log.ts';
 import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { NodeClock } from '#runtime/agent/cluster/node-clock.ts';
-import { VirtualClock } from '../../../helpers/virtual-clock.ts';
+import { VirtualClock } from '../../../helpers/common/virtual-clock.ts';
 
 const log = makeLog({ write: () => {}, wall: () => 0 });
 

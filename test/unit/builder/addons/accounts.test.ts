@@ -4,7 +4,7 @@ import os from 'node:os';
 import path from 'node:path';
 import test from 'ava';
 import { execa } from 'execa';
-import { busybox } from '../../../helpers/busybox.ts';
+import { busybox } from '../../../helpers/builder/busybox.ts';
 
 const rootfs = path.resolve(import.meta.dirname, '../../../../rootfs/root');
 

@@ -3,7 +3,7 @@ import test from 'ava';
 import { readBzImage } from '#builder/formats/bz-image.ts';
 import { embeddedConfig, parseKernelConfig, unpackPayload } from '#builder/formats/kernel-config.ts';
 import { moduleName, readModuleInfo } from '#builder/formats/kernel-module.ts';
-import { bzImage, kernelModule, withConfig } from '../../../helpers/kernel-bytes.ts';
+import { bzImage, kernelModule, withConfig } from '../../../helpers/builder/kernel-bytes.ts';
 
 test('the release, the word size and the embedded configuration are read from a bzImage', (t) => {
   const kernel = readBzImage(

@@ -6,7 +6,7 @@ import { writeCpio } from '#builder/formats/cpio.ts';
 import type { TarEntry } from '#builder/formats/tar-entry.ts';
 import { TarWriter } from '#builder/formats/tar-writer.ts';
 import { readTar } from '#builder/formats/tarball.ts';
-import { type Entry, makeTar } from '../../../helpers/tarballs.ts';
+import { type Entry, makeTar } from '../../../helpers/builder/tarballs.ts';
 
 async function read(tar: Buffer): Promise<TarEntry[]> {
   const entries: TarEntry[] = [];

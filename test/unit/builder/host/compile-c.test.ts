@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import { compileC } from '../../../helpers/compile-c.ts';
+import { compileC } from '../../../helpers/system/compile-c.ts';
 
 const MISTAKES = `
 #include <limits.h>

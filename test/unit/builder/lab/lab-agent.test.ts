@@ -11,7 +11,7 @@ import { buffer } from 'node:stream/consumers';
 import test from 'ava';
 import { Channel } from '#builder/lab/channel.ts';
 import { encodeFrame, FrameReader } from '#builder/lab/frames.ts';
-import { compileC } from '../../../helpers/compile-c.ts';
+import { compileC } from '../../../helpers/system/compile-c.ts';
 import { PREPROCESSOR_FLAGS, sourcesOf } from '#builder/steps/programs/c-programs.ts';
 
 const root = path.resolve(import.meta.dirname, '../../../..');

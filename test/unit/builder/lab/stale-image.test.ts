@@ -3,7 +3,7 @@ import { utimesSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
 import { sourceNewerThan } from '#builder/lab/stale-image.ts';
-import { folderWith } from '../../../helpers/folder-with.ts';
+import { folderWith } from '../../../helpers/common/folder-with.ts';
 
 test('an image is stale after a change of a source or an add-on, until the next build', (t) => {
   const sources = ['node-runtime/jobs/home/a.ts', 'packages/list'];

@@ -10,7 +10,7 @@ import { startCapture } from '#builder/lab/switch/capture.ts';
 import { openPort } from '#builder/lab/switch/switch-socket.ts';
 import { Switch } from '#builder/lab/switch/switch.ts';
 import { systemClock } from '#runtime/common/base/clock.ts';
-import { VirtualClock } from '../../../helpers/virtual-clock.ts';
+import { VirtualClock } from '../../../helpers/common/virtual-clock.ts';
 
 /** Builds a frame between numbered stations. 255 is the broadcast address. */
 function frame(to: number, from: number, text: string): Buffer {

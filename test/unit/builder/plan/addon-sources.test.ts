@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
 import { findAddons } from '#builder/plan/addon-sources.ts';
-import { folderWith } from '../../../helpers/folder-with.ts';
+import { folderWith } from '../../../helpers/common/folder-with.ts';
 
 test('a missing or empty list gives no add-ons', (t) => {
   const none = { tarballs: [], overlay: undefined, list: '' };

@@ -3,7 +3,7 @@ import { symlinkSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
 import { findKernels, nameFromRelease, namesTaken } from '#builder/plan/kernel-sources.ts';
-import { folderWith } from '../../../helpers/folder-with.ts';
+import { folderWith } from '../../../helpers/common/folder-with.ts';
 
 test('the stock kernel is used if the user gives none', (t) => {
   const cwd = folderWith(t, ['kernels/README.md']);

@@ -9,7 +9,7 @@ import { openTools } from '#builder/host/open-tools.ts';
 import { ignoredSettings } from '#builder/steps/i586/compile-kernel.ts';
 import { scanPrograms } from '#builder/steps/i586/scan-instructions.ts';
 import { inspectContent } from '#builder/steps/inspect-content.ts';
-import { folderWith } from '../../../helpers/folder-with.ts';
+import { folderWith } from '../../../helpers/common/folder-with.ts';
 
 const tools = await openTools('image', { env: process.env, notice: () => {} });
 

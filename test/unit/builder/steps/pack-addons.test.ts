@@ -7,8 +7,8 @@ import { openTools } from '#builder/host/open-tools.ts';
 import type { BaseKind } from '#builder/plan/addon-owners.ts';
 import { findAddons } from '#builder/plan/addon-sources.ts';
 import { packAddons } from '#builder/steps/pack-addons.ts';
-import { folderWith } from '../../../helpers/folder-with.ts';
-import { makeTar } from '../../../helpers/tarballs.ts';
+import { folderWith } from '../../../helpers/common/folder-with.ts';
+import { makeTar } from '../../../helpers/builder/tarballs.ts';
 
 const tools = await openTools('image', { env: process.env, notice: () => {} });
 const BASE = new Map<string, BaseKind>([

@@ -5,7 +5,7 @@ import path from 'node:path';
 import test from 'ava';
 import { findAddons } from '#builder/plan/addon-sources.ts';
 import { addonIdentity, overlayIdentity } from '#builder/steps/read-addons.ts';
-import { folderWith } from '../../../helpers/folder-with.ts';
+import { folderWith } from '../../../helpers/common/folder-with.ts';
 
 test("a tarball's cache key does not depend on the location of its directory", async (t) => {
   const identities = async (cwd: string, packages: string) => {

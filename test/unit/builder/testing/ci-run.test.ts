@@ -6,7 +6,7 @@ import { execa } from 'execa';
 import { ciStages } from '#builder/testing/ci-stages.ts';
 import { FULL_PARTS } from '#builder/testing/parts.ts';
 import { allStages } from '#builder/testing/tiers.ts';
-import { folderWith } from '../../../helpers/folder-with.ts';
+import { folderWith } from '../../../helpers/common/folder-with.ts';
 
 const root = path.resolve(import.meta.dirname, '../../../..');
 

@@ -2,7 +2,7 @@
 import test from 'ava';
 import { type QueueDeps, runQueue } from '#builder/testing/queue.ts';
 import { sleep } from '#runtime/common/base/clock.ts';
-import { VirtualClock } from '../../../helpers/virtual-clock.ts';
+import { VirtualClock } from '../../../helpers/common/virtual-clock.ts';
 
 /** A stage is named by a letter and its cost in seconds. One with a capital letter runs alone. */
 async function play(names: string, { slowness = 1, ...changes }: Partial<QueueDeps> & { slowness?: number } = {}) {

@@ -4,7 +4,7 @@ import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { readConfigFile } from '#runtime/common/cli/config-file.ts';
 import { parseOptions } from '#runtime/common/cli/options.ts';
-import { folderWith } from '../../../helpers/folder-with.ts';
+import { folderWith } from '../../../helpers/common/folder-with.ts';
 
 const build = {
   name: 'build',

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
-import { VirtualClock } from '../../../helpers/virtual-clock.ts';
+import { VirtualClock } from '../../../helpers/common/virtual-clock.ts';
 import { type Clock, systemClock } from '#runtime/common/base/clock.ts';
 import { type Account, Accounts } from '#runtime/jobs/home-services/accounts.ts';
 

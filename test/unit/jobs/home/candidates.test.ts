@@ -2,7 +2,7 @@
 import test from 'ava';
 import { Candidates } from '#runtime/jobs/home/candidates.ts';
 import type { NodeView } from '#runtime/common/model/member/member.ts';
-import { memberEntry } from '../../../helpers/member-room.ts';
+import { memberEntry } from '../../../helpers/network/member-room.ts';
 
 test('only the selected members are asked for their load, and each at most once a second', async (t) => {
   const members = ['a', 'b'].map(

@@ -3,7 +3,7 @@ import test from 'ava';
 import { makeLog } from '#runtime/common/base/log.ts';
 import { DiskWatch } from '#runtime/jobs/home/disk-watch.ts';
 import { parseMounts } from '#runtime/system/linux/files/mount-table.ts';
-import { VirtualClock } from '../../../helpers/virtual-clock.ts';
+import { VirtualClock } from '../../../helpers/common/virtual-clock.ts';
 
 const log = makeLog({ write: () => {}, wall: () => 0 });
 

@@ -5,7 +5,7 @@ import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import type { Job } from '#runtime/jobs/job/core/job.ts';
 import { JobFiles } from '#runtime/jobs/home/journal.ts';
-import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
+import { MoveRoom } from '../../../helpers/jobs/move-room/move-room.ts';
 import { endOf } from '#runtime/jobs/job/core/job-state.ts';
 
 const SELF = 'fd00::1';

@@ -1,7 +1,7 @@
 // The periodic removal of tunnels to members that are gone.
 import test from 'ava';
 import { sweepTunnels } from '#runtime/jobs/home/sweep-tunnels.ts';
-import { VirtualClock } from '../../../helpers/virtual-clock.ts';
+import { VirtualClock } from '../../../helpers/common/virtual-clock.ts';
 
 const HOUR_MS = 3_600_000;
 

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { whyFailed } from '#runtime/jobs/host/source/dump-memory.ts';
-import { folderWith } from '../../../helpers/folder-with.ts';
+import { folderWith } from '../../../helpers/common/folder-with.ts';
 
 function reasonFor(t: ExecutionContext, lines: readonly string[], killed = false): string {
   const log = path.join(folderWith(t, []), 'dump.log');

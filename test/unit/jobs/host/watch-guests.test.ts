@@ -9,7 +9,7 @@ import { SerialQueue } from '#runtime/common/base/serial-queue.ts';
 import type { Guest } from '#runtime/jobs/host/guest.ts';
 import { GuestLife } from '#runtime/jobs/host/guest-life.ts';
 import { GuestWatch } from '#runtime/jobs/host/watch-guests.ts';
-import { VirtualClock } from '../../../helpers/virtual-clock.ts';
+import { VirtualClock } from '../../../helpers/common/virtual-clock.ts';
 
 const log = makeLog({ write: () => {}, wall: () => 0, level: 'error', readable: false });
 const ref = { home: 'fd00::1', id: '0badcafe', generation: 1 };

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { memberListText, withEarlier } from '#runtime/jobs/mfs/core/member-list.ts';
 import type { NodeView } from '#runtime/common/model/member/member.ts';
-import { memberEntry } from '../../../helpers/member-room.ts';
+import { memberEntry } from '../../../helpers/network/member-room.ts';
 
 function listOf(...members: readonly Partial<NodeView>[]): string[] {
   const views = members.map(

@@ -13,7 +13,7 @@ import {
 } from '#runtime/network/admit/messages.ts';
 import { parseShortCode } from '#runtime/network/admit/short-code.ts';
 import { WaitingNode } from '#runtime/network/admit/waiting-node.ts';
-import { VirtualClock } from '../../../helpers/virtual-clock.ts';
+import { VirtualClock } from '../../../helpers/common/virtual-clock.ts';
 
 const SECRET = randomBytes(32);
 const MAC = '52:54:00:00:00:01';

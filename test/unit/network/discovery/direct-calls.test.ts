@@ -3,7 +3,7 @@ import test from 'ava';
 import { DirectCalls } from '#runtime/network/discovery/direct-calls.ts';
 import { openDatagram } from '#runtime/network/discovery/wire/direct-datagram.ts';
 import { deriveKey } from '#runtime/common/model/derive-key.ts';
-import { VirtualClock } from '../../../helpers/virtual-clock.ts';
+import { VirtualClock } from '../../../helpers/common/virtual-clock.ts';
 
 const SECRET = Buffer.alloc(32, 1);
 const KEY = deriveKey(SECRET, 'plumpos direct v1');

@@ -1,6 +1,6 @@
 // Tests the overlay's failover between the NICs of a peer.
 import test from 'ava';
-import { bench, nic, peer } from '../../../helpers/overlay-bench.ts';
+import { bench, nic, peer } from '../../../helpers/network/overlay-bench.ts';
 
 test('after two missed probes the other NIC is used, and after a while the better one again', async (t) => {
   const setup = bench(t);

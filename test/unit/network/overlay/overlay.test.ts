@@ -4,8 +4,8 @@ import path from 'node:path';
 import test from 'ava';
 import { overlayAddress, overlayPrefix } from '#runtime/common/model/net/overlay-address.ts';
 import type { Overlay } from '#runtime/network/overlay/overlay.ts';
-import { bench, nic, peer, SECRET } from '../../../helpers/overlay-bench.ts';
-import { VirtualClock } from '../../../helpers/virtual-clock.ts';
+import { bench, nic, peer, SECRET } from '../../../helpers/network/overlay-bench.ts';
+import { VirtualClock } from '../../../helpers/common/virtual-clock.ts';
 
 const PREFIX = overlayPrefix(SECRET);
 

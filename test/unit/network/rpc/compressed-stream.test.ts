@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { zstdCompressSync } from 'node:zlib';
 import test from 'ava';
 import { decompressed, END_BLOCK, writeCompressed } from '#runtime/network/rpc/compressed-stream.ts';
-import { inPieces } from '../../../helpers/in-pieces.ts';
+import { inPieces } from '../../../helpers/common/in-pieces.ts';
 
 const MEMORY = Buffer.alloc(3_000_000, 'a program has much that is alike; ');
 

@@ -8,9 +8,9 @@ import { makeLog } from '#runtime/common/base/log.ts';
 import { HOME_CALLS, HOST_CALLS } from '#runtime/common/model/member/member-api.ts';
 import { PORTS } from '#runtime/common/model/net/ports.ts';
 import { startMemberServer } from '#runtime/network/rpc/member-server.ts';
-import { NO_IMAGES } from '../../../helpers/no-images.ts';
-import { jobSpec } from '../../../helpers/job-spec.ts';
-import { MoveRoom } from '../../../helpers/move-room/move-room.ts';
+import { NO_IMAGES } from '../../../helpers/network/no-images.ts';
+import { jobSpec } from '../../../helpers/jobs/job-spec.ts';
+import { MoveRoom } from '../../../helpers/jobs/move-room/move-room.ts';
 import { hasEnded } from '#runtime/jobs/job/core/job-state.ts';
 
 const HOSTILE = '::1';

@@ -9,7 +9,7 @@ import type { ImageReceiver } from '#runtime/common/model/job/guest-ops.ts';
 import { connectDirect, listenDirect } from '#runtime/network/rpc/direct-tls.ts';
 import { ImageClient } from '#runtime/network/rpc/image-client.ts';
 import { createImageServer } from '#runtime/network/rpc/image-server.ts';
-import { inPieces } from '../../../helpers/in-pieces.ts';
+import { inPieces } from '../../../helpers/common/in-pieces.ts';
 
 const log = makeLog({ write: () => {}, wall: () => 0, level: 'error', readable: false });
 const ref = { home: '::1', id: '0badcafe', generation: 2 };

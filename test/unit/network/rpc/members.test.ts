@@ -7,8 +7,8 @@ import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { HomeOps, HostOps } from '#runtime/common/model/job/guest-ops.ts';
 import { MemberClient } from '#runtime/network/rpc/member-client.ts';
 import { startMemberServer } from '#runtime/network/rpc/member-server.ts';
-import { NO_IMAGES } from '../../../helpers/no-images.ts';
-import { jobSpec } from '../../../helpers/job-spec.ts';
+import { NO_IMAGES } from '../../../helpers/network/no-images.ts';
+import { jobSpec } from '../../../helpers/jobs/job-spec.ts';
 
 const FIGURES = { work: 250, speed: 5000, cpus: 2, freeMB: 300, blocked: false, pressed: true, unusedMB: 7 };
 

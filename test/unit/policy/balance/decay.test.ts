@@ -1,6 +1,6 @@
 import test from 'ava';
 import { DECAY, type Decay } from '#runtime/common/model/member/decay.ts';
-import { BalancedRoom } from '../../../helpers/balanced-room.ts';
+import { BalancedRoom } from '../../../helpers/policy/balanced-room.ts';
 
 /** A slowdecay job computes for 5 s and then sleeps for a minute beside two locked jobs. Returns the final counts. */
 async function countsWithSleeper(decay: Decay): Promise<Record<string, number>> {

@@ -1,8 +1,8 @@
 import test from 'ava';
 import { maskOf } from '#runtime/jobs/home/core/job-mask.ts';
 import { type Job, moveOf } from '#runtime/jobs/job/core/job.ts';
-import { BalancedRoom } from '../../../helpers/balanced-room.ts';
-import { memberEntry } from '../../../helpers/member-room.ts';
+import { BalancedRoom } from '../../../helpers/policy/balanced-room.ts';
+import { memberEntry } from '../../../helpers/network/member-room.ts';
 
 const moves = (cluster: BalancedRoom) => cluster.room.events.filter((event) => event.startsWith('job.moved'));
 

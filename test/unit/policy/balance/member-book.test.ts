@@ -3,7 +3,7 @@ import { cpuKind } from '#runtime/common/model/cpu/cpu-rules.ts';
 import { overlayAddress, overlayBits } from '#runtime/common/model/net/overlay-address.ts';
 import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { MemberBook } from '#runtime/policy/balance/member-book.ts';
-import { memberEntry } from '../../../helpers/member-room.ts';
+import { memberEntry } from '../../../helpers/network/member-room.ts';
 
 function view(index: number, patch: Partial<NodeView> = {}): NodeView {
   return { ...memberEntry(index), state: 'alive', addresses: [], self: index === 0, silentMs: 0, ...patch };

@@ -2,9 +2,9 @@ import test from 'ava';
 import type { NodeLoad } from '#runtime/common/model/member/load-figures.ts';
 import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { MemberLoads } from '#runtime/policy/balance/member-loads.ts';
-import { BalancedRoom } from '../../../helpers/balanced-room.ts';
-import { viewsOf } from '../../../helpers/move-room/room-member.ts';
-import { VirtualClock } from '../../../helpers/virtual-clock.ts';
+import { BalancedRoom } from '../../../helpers/policy/balanced-room.ts';
+import { viewsOf } from '../../../helpers/jobs/move-room/room-member.ts';
+import { VirtualClock } from '../../../helpers/common/virtual-clock.ts';
 import { nodeLoad } from '#runtime/policy/balance/core/load/node-load.ts';
 
 const FIGURES = { work: 250, speed: 5000, cpus: 2, freeMB: 300, blocked: false, pressed: false };

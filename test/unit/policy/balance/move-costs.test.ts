@@ -1,7 +1,7 @@
 import test from 'ava';
 import { movePays, moveSeconds, runningSeconds } from '#runtime/policy/balance/core/offload/move-cost.ts';
 import { MoveCosts } from '#runtime/policy/balance/move-costs.ts';
-import { VirtualClock } from '../../../helpers/virtual-clock.ts';
+import { VirtualClock } from '../../../helpers/common/virtual-clock.ts';
 
 /** Returns the estimated duration of a migration of `memoryMB` after migrations of the sizes in `seen`. */
 function estimated(memoryMB: number, seen: readonly number[], took: (memoryMB: number) => number): number {

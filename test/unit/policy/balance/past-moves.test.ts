@@ -1,6 +1,6 @@
 import test from 'ava';
 import { PastMoves } from '#runtime/policy/balance/past-moves.ts';
-import { VirtualClock } from '../../../helpers/virtual-clock.ts';
+import { VirtualClock } from '../../../helpers/common/virtual-clock.ts';
 
 test('two jobs that cannot migrate anywhere count against a target only once', (t) => {
   const clock = new VirtualClock();

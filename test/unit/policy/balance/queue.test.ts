@@ -1,9 +1,9 @@
 import test from 'ava';
 import type { CpuSlot } from '#runtime/jobs/home/core/home-deps.ts';
 import { maskOf } from '#runtime/jobs/home/core/job-mask.ts';
-import { BalancedRoom } from '../../../helpers/balanced-room.ts';
-import { memberEntry } from '../../../helpers/member-room.ts';
-import { finish, live, queued, running, submit } from '../../../helpers/queue-steps.ts';
+import { BalancedRoom } from '../../../helpers/policy/balanced-room.ts';
+import { memberEntry } from '../../../helpers/network/member-room.ts';
+import { finish, live, queued, running, submit } from '../../../helpers/policy/queue-steps.ts';
 
 /** A home and hosts with one CPU each, which already know each other's load. */
 async function idleCluster(...hosts: string[]): Promise<BalancedRoom> {

@@ -6,8 +6,8 @@ import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { MeasuredSpeed } from '#runtime/common/model/cpu/speed.ts';
 import { SettingsFile } from '#runtime/policy/settings/job-settings.ts';
 import { Speed } from '#runtime/policy/balance/speed.ts';
-import { folderWith } from '../../../helpers/folder-with.ts';
-import { VirtualClock } from '../../../helpers/virtual-clock.ts';
+import { folderWith } from '../../../helpers/common/folder-with.ts';
+import { VirtualClock } from '../../../helpers/common/virtual-clock.ts';
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 24 * 60 * MINUTE_MS;

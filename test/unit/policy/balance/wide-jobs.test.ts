@@ -1,8 +1,8 @@
 import test from 'ava';
 import { maskOf } from '#runtime/jobs/home/core/job-mask.ts';
-import { BalancedRoom } from '../../../helpers/balanced-room.ts';
-import { memberEntry } from '../../../helpers/member-room.ts';
-import { finish, live, queued, running, submit } from '../../../helpers/queue-steps.ts';
+import { BalancedRoom } from '../../../helpers/policy/balanced-room.ts';
+import { memberEntry } from '../../../helpers/network/member-room.ts';
+import { finish, live, queued, running, submit } from '../../../helpers/policy/queue-steps.ts';
 
 /** Members with these numbers of CPUs, which already know each other's load. */
 async function idleCluster(cpus: Readonly<Record<string, number>>): Promise<BalancedRoom> {

@@ -9,8 +9,8 @@ import { pieceName, RESET_ENTRY } from '#runtime/system/criu/wire/memory-copy.ts
 import { fileOf } from '#runtime/system/criu/wire/pagemap.ts';
 import type { Checkpoint } from '#runtime/jobs/home/core/checkpoints/checkpoint-store.ts';
 import type { ImagePart } from '#runtime/common/model/job/guest-ops.ts';
-import { jobSpec } from '../../../helpers/job-spec.ts';
-import { MemoryDisk } from '../../../helpers/memory-disk.ts';
+import { jobSpec } from '../../../helpers/jobs/job-spec.ts';
+import { MemoryDisk } from '../../../helpers/system/memory-disk.ts';
 
 const ID = '0123abcd';
 const REF = { home: 'fd00::1', id: ID, generation: 2 };

@@ -23,7 +23,7 @@ import { History } from '#runtime/policy/history/history.ts';
 import { allRecords, csvText, exportRows } from '#runtime/common/display/history-export.ts';
 import type { JobView } from '#runtime/common/model/job/job.ts';
 import type { NodeView } from '#runtime/common/model/member/member.ts';
-import { endedJob } from '../../../helpers/ended-job.ts';
+import { endedJob } from '../../../helpers/jobs/ended-job.ts';
 
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 const [ALICE, BOB] = [1000, 1001];

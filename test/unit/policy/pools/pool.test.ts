@@ -8,7 +8,7 @@ import { Restraint } from '#runtime/jobs/host/resources/restraint.ts';
 import { MAX_FROZEN_MS } from '#runtime/policy/pools/eviction.ts';
 import { Pool } from '#runtime/policy/pools/pool.ts';
 import { SettingsFile } from '#runtime/policy/settings/job-settings.ts';
-import { VirtualClock } from '../../../helpers/virtual-clock.ts';
+import { VirtualClock } from '../../../helpers/common/virtual-clock.ts';
 
 const IDLE_MS = 300_000;
 

@@ -5,7 +5,7 @@ import test from 'ava';
 import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { chooseTargets, wakeTargets } from '#runtime/policy/power/core/known-nodes.ts';
 import { NodeMemory } from '#runtime/policy/power/node-memory.ts';
-import { folderWith } from '../../../helpers/folder-with.ts';
+import { folderWith } from '../../../helpers/common/folder-with.ts';
 
 const mac = (digit: number | string) => `02:00:00:00:00:0${digit}`;
 const member = (name: string, digits: (number | string)[], more: Partial<NodeView> = {}) =>

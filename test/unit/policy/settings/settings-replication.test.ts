@@ -7,8 +7,8 @@ import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { SettingsFile } from '#runtime/policy/settings/job-settings.ts';
 import { SettingsReplication } from '#runtime/policy/settings/settings-replication.ts';
-import { memberEntry } from '../../../helpers/member-room.ts';
-import { VirtualClock } from '../../../helpers/virtual-clock.ts';
+import { memberEntry } from '../../../helpers/network/member-room.ts';
+import { VirtualClock } from '../../../helpers/common/virtual-clock.ts';
 
 /** Machines that replicate their settings. A reboot erases the state of every machine except a head. */
 class Cluster {

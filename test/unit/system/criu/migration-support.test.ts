@@ -3,7 +3,7 @@ import type { InstalledCriu } from '#runtime/system/criu/installed.ts';
 import { MigrationSupport } from '#runtime/system/criu/migration-support.ts';
 import type { ProbeResult } from '#runtime/system/criu/probe.ts';
 import { unmetCriuNeed } from '#runtime/common/model/criu-versions.ts';
-import { VirtualClock } from '../../../helpers/virtual-clock.ts';
+import { VirtualClock } from '../../../helpers/common/virtual-clock.ts';
 
 const OLD: InstalledCriu = { program: '/old/criu', version: '4.1.1', bytes: 1 };
 const NEW: InstalledCriu = { program: '/new/criu', version: '4.2.1', bytes: 2 };

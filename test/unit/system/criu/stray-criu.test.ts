@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import test from 'ava';
 import { systemClock } from '#runtime/common/base/clock.ts';
 import { killStrayCriu } from '#runtime/system/criu/stray-criu.ts';
-import { namedShell } from '../../../helpers/named-shell.ts';
+import { namedShell } from '../../../helpers/system/named-shell.ts';
 
 test('only the CRIU that uses the given image directory is killed', async (t) => {
   const stray = await namedShell('criu', ['dump', '-D', '/i/a']);

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import test from 'ava';
 import { readCpus } from '#runtime/system/linux/cpu-topology.ts';
-import { folderWith } from '../../../helpers/folder-with.ts';
+import { folderWith } from '../../../helpers/common/folder-with.ts';
 
 test('the allowed CPUs are read with their siblings and clock rates, where sysfs has them', (t) => {
   const siblings = (cpu: number) => `cpu${cpu}/topology/thread_siblings_list`;

@@ -8,7 +8,7 @@ import { agentCluster } from '#runtime/tools/web/agent-cluster.ts';
 import { DemoCluster } from '#runtime/tools/web/demo/demo-cluster.ts';
 import { ROUTES } from '#runtime/tools/web/routes.ts';
 import { readOnlyRefusals, type WebServerOptions } from '#runtime/tools/web/server.ts';
-import { serveForTest, TOKEN } from '../../../helpers/web-server.ts';
+import { serveForTest, TOKEN } from '../../../helpers/tools/web-server.ts';
 
 const BEARER = { authorization: `Bearer ${TOKEN}` };
 const DATA_ROUTES = ['GET /api/stream', ...ROUTES.keys()];

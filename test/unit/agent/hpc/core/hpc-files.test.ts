@@ -1,7 +1,7 @@
 import test from 'ava';
 import { type HpcFacts, hpcFiles, hpcRequest } from '#runtime/agent/hpc/core/hpc-files.ts';
 import { NO_MASK } from '#runtime/common/model/job/job-mask.ts';
-import { memberEntry } from '../../../../helpers/member-room.ts';
+import { memberEntry } from '../../../../helpers/network/member-room.ts';
 
 const MB = 2 ** 20;
 const node = (index: number) => ({

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import type { PlumpError } from '#runtime/common/base/errors.ts';
 import { debianSources, environmentSources } from '#builder/host/apt/debian-sources.ts';
-import { folderWith } from '../../../../helpers/folder-with.ts';
+import { folderWith } from '../../../../helpers/common/folder-with.ts';
 
 test('the suite, mirror and keyring are taken from the environment', (t) => {
   const env = { PLUMPOS_SUITE: 'trixie', PLUMPOS_MIRROR: 'http://mirror.lan/debian', PLUMPOS_KEYRING: '/srv/our.gpg' };

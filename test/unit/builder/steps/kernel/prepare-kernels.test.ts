@@ -10,8 +10,8 @@ import { hashKernelSource } from '#builder/steps/kernel/kernel-part.ts';
 import { chosenModules } from '#builder/steps/kernel/pack-modules.ts';
 import { inspectKernel, type PreparedKernel } from '#builder/steps/kernel/prepare-kernels.ts';
 import type { PlumpError } from '#runtime/common/base/errors.ts';
-import { folderWith } from '../../../../helpers/folder-with.ts';
-import { bzImage, kernelModule, withConfig } from '../../../../helpers/kernel-bytes.ts';
+import { folderWith } from '../../../../helpers/common/folder-with.ts';
+import { bzImage, kernelModule, withConfig } from '../../../../helpers/builder/kernel-bytes.ts';
 
 const tools = await openTools('image', { env: process.env, notice: () => {} });
 const RELEASE = '6.1.0-56-amd64';

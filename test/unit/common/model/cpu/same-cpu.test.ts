@@ -3,7 +3,7 @@ import test from 'ava';
 import { decodeCpuid } from '#runtime/system/linux/cpuid.ts';
 import { type CpuModel, type CpuVendor, UNKNOWN_MODEL } from '#runtime/common/model/cpu/cpu-model.ts';
 import { sameCpuBlocker } from '#runtime/common/model/cpu/same-cpu.ts';
-import { type CpuName, realCpu } from '../../../../helpers/real-cpus.ts';
+import { type CpuName, realCpu } from '../../../../helpers/common/real-cpus.ts';
 
 interface Cpu {
   readonly cpuFlags: readonly string[];

@@ -11,7 +11,7 @@ import {
 } from '#runtime/common/model/job/guest.ts';
 import { decodeJobSpec, decodeFileAccess } from '#runtime/common/model/job/job-spec.ts';
 import type { RouteTarget } from '#runtime/common/model/job/guest-ops.ts';
-import { jobSpec } from '../../../../helpers/job-spec.ts';
+import { jobSpec } from '../../../../helpers/jobs/job-spec.ts';
 
 const clone = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
 

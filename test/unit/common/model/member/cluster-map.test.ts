@@ -3,7 +3,7 @@ import test from 'ava';
 import { decodeText } from '#runtime/common/base/decode-text.ts';
 import { mapNumbers, mapOf, mapText, parseLocatedMap, parseMap } from '#runtime/common/model/member/cluster-map.ts';
 import type { NodeView } from '#runtime/common/model/member/member.ts';
-import { memberEntry } from '../../../../helpers/member-room.ts';
+import { memberEntry } from '../../../../helpers/network/member-room.ts';
 
 test('the example maps of the openMosix HOWTO are parsed as openMosix did', (t) => {
   const each = parseMap('1 192.168.1.1 1\n2 192.168.1.2 1\n3 192.168.1.3 1\n4 192.168.1.4 1\n');

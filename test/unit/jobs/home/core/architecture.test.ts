@@ -2,8 +2,8 @@
 import test from 'ava';
 import { Candidates } from '#runtime/jobs/home/candidates.ts';
 import type { NodeView } from '#runtime/common/model/member/member.ts';
-import { BalancedRoom } from '../../../../helpers/balanced-room.ts';
-import { memberEntry } from '../../../../helpers/member-room.ts';
+import { BalancedRoom } from '../../../../helpers/policy/balanced-room.ts';
+import { memberEntry } from '../../../../helpers/network/member-room.ts';
 
 const CPUS = { pentium: ['fpu', 'mmx'], pentium3: ['fpu', 'cmov', 'sse'] };
 

@@ -1,10 +1,10 @@
 // Injects every fault at every point of a checkpoint, of a resume and of a restart. The job may end only if its home
 // reboots or a user ends it, and an old copy must never write after the new one has begun.
 import test from 'ava';
-import { sampled } from '../../../../helpers/sampled.ts';
-import { violations } from '../../../../helpers/move-room/aftermath.ts';
-import { type Fault, FAULTS, type MigrationCase, type Scene } from '../../../../helpers/move-room/faults.ts';
-import { MoveRoom } from '../../../../helpers/move-room/move-room.ts';
+import { sampled } from '../../../../helpers/common/sampled.ts';
+import { violations } from '../../../../helpers/jobs/move-room/aftermath.ts';
+import { type Fault, FAULTS, type MigrationCase, type Scene } from '../../../../helpers/jobs/move-room/faults.ts';
+import { MoveRoom } from '../../../../helpers/jobs/move-room/move-room.ts';
 import { isStarting } from '#runtime/jobs/job/core/job-state.ts';
 
 const HOUR_MS = 3_600_000;

@@ -1,8 +1,8 @@
 // Tests when a home takes, resumes, keeps and removes checkpoints, and when it starts a lost job again.
 import test from 'ava';
 import type { Job } from '#runtime/jobs/job/core/job.ts';
-import { MoveRoom } from '../../../../helpers/move-room/move-room.ts';
-import { type Program, startRequest } from '../../../../helpers/move-room/start-request.ts';
+import { MoveRoom } from '../../../../helpers/jobs/move-room/move-room.ts';
+import { type Program, startRequest } from '../../../../helpers/jobs/move-room/start-request.ts';
 import { endOf, hasEnded } from '#runtime/jobs/job/core/job-state.ts';
 
 const EVERY_20_S = { recovery: { checkpointMs: 20_000 }, lostTtlMs: 15_000 } as const;

@@ -8,8 +8,8 @@ import { decodeCpuid } from '#runtime/system/linux/cpuid.ts';
 import { registerTrouble } from '#runtime/common/model/cpu/cpu-compatibility.ts';
 import type { CodeTrait } from '#runtime/common/model/cpu/cpu-rules.ts';
 import type { NodeView } from '#runtime/common/model/member/member.ts';
-import { memberEntry } from '../../../../helpers/member-room.ts';
-import { CPU_NAMES, type CpuName, realCpu } from '../../../../helpers/real-cpus.ts';
+import { memberEntry } from '../../../../helpers/network/member-room.ts';
+import { CPU_NAMES, type CpuName, realCpu } from '../../../../helpers/common/real-cpus.ts';
 
 function node(name: CpuName, level?: CpuLevel): NodeView {
   const entry = memberEntry(CPU_NAMES.indexOf(name), { name, criu: '4.1.1', ...realCpu(name, level) });

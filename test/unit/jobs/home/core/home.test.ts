@@ -1,7 +1,7 @@
 // A home in a simulated cluster: placement, queueing, refused migrations and agent restarts.
 import test from 'ava';
-import { violations } from '../../../../helpers/move-room/aftermath.ts';
-import { MoveRoom } from '../../../../helpers/move-room/move-room.ts';
+import { violations } from '../../../../helpers/jobs/move-room/aftermath.ts';
+import { MoveRoom } from '../../../../helpers/jobs/move-room/move-room.ts';
 import { moveOf } from '#runtime/jobs/job/core/job.ts';
 
 test('a job starts on the least loaded member, and an unreachable member is skipped', async (t) => {

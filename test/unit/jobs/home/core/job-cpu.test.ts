@@ -1,8 +1,8 @@
 // A job's CPU needs over its life: at its start, across migrations, after an upgrade and when it dies of SIGILL.
 import test from 'ava';
 import type { Job } from '#runtime/jobs/job/core/job.ts';
-import { MoveRoom } from '../../../../helpers/move-room/move-room.ts';
-import { type CpuName, realCpu } from '../../../../helpers/real-cpus.ts';
+import { MoveRoom } from '../../../../helpers/jobs/move-room/move-room.ts';
+import { type CpuName, realCpu } from '../../../../helpers/common/real-cpus.ts';
 
 function roomOf(cpus: Record<'home' | 'n1' | 'n2', CpuName>): MoveRoom {
   const room = new MoveRoom();

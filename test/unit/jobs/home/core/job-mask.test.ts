@@ -2,7 +2,7 @@
 import test from 'ava';
 import { checkMask, maskAllows, maskOf, maskOfNames, maskText } from '#runtime/jobs/home/core/job-mask.ts';
 import { NO_MASK } from '#runtime/common/model/job/job-mask.ts';
-import { memberEntry } from '../../../../helpers/member-room.ts';
+import { memberEntry } from '../../../../helpers/network/member-room.ts';
 
 const members = [
   { number: 1, name: 'head', state: 'alive' },

@@ -1,9 +1,9 @@
 // Masks, locks and hints of jobs in a simulated cluster, at the start and when they change later.
 import test from 'ava';
 import { maskOf } from '#runtime/jobs/home/core/job-mask.ts';
-import { MoveRoom } from '../../../../helpers/move-room/move-room.ts';
+import { MoveRoom } from '../../../../helpers/jobs/move-room/move-room.ts';
 
-/** The node number that helpers/member-room.ts assigns. */
+/** The node number that test/helpers/network/member-room.ts assigns. */
 const numberOf = (room: MoveRoom, name: string) =>
   [...room.members.values()].findIndex(({ host }) => host.name === name) + 1;
 

@@ -1,8 +1,8 @@
 // The record of each ended job, in a simulated cluster.
 import test from 'ava';
-import { BalancedRoom } from '../../../../helpers/balanced-room.ts';
-import { exit, guestOf, killForMemory, MB, use } from '../../../../helpers/move-room/job-usage.ts';
-import { MoveRoom } from '../../../../helpers/move-room/move-room.ts';
+import { BalancedRoom } from '../../../../helpers/policy/balanced-room.ts';
+import { exit, guestOf, killForMemory, MB, use } from '../../../../helpers/jobs/move-room/job-usage.ts';
+import { MoveRoom } from '../../../../helpers/jobs/move-room/move-room.ts';
 
 const PID = 4711;
 

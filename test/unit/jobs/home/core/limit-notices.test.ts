@@ -1,7 +1,7 @@
 // What a user learns when a job's host cannot enforce --mem, in a simulated cluster.
 import test from 'ava';
 import type { Job } from '#runtime/jobs/job/core/job.ts';
-import { MoveRoom } from '../../../../helpers/move-room/move-room.ts';
+import { MoveRoom } from '../../../../helpers/jobs/move-room/move-room.ts';
 
 const NOTICE = '--mem is not enforced on n1, which lacks the cgroup v2 memory controller';
 const LIMITED = { limits: { memoryBytes: 50 * 2 ** 20 } };

@@ -1,8 +1,8 @@
 // Where a job with `--same-cpu` starts, migrates and resumes, in a simulated cluster.
 import test from 'ava';
 import type { CpuModel } from '#runtime/common/model/cpu/cpu-model.ts';
-import { BalancedRoom } from '../../../../helpers/balanced-room.ts';
-import { MoveRoom } from '../../../../helpers/move-room/move-room.ts';
+import { BalancedRoom } from '../../../../helpers/policy/balanced-room.ts';
+import { MoveRoom } from '../../../../helpers/jobs/move-room/move-room.ts';
 
 const ZEN: CpuModel = { vendor: 'AMD', family: 0x17, model: 1, stepping: 1, l2KB: 512 };
 const REASON = '--same-cpu: the CPU of n1 is from AMD, and that of home from Intel';

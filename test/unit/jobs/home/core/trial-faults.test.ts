@@ -1,11 +1,11 @@
 // Injects faults at every point of `checkpoint --stop` with its trial, and of a fallback to the previous checkpoint.
 // The job must keep a checkpoint that works, and end as stopped only with one.
 import test from 'ava';
-import { sampled } from '../../../../helpers/sampled.ts';
+import { sampled } from '../../../../helpers/common/sampled.ts';
 import { isStarting } from '#runtime/jobs/job/core/job-state.ts';
-import { violations } from '../../../../helpers/move-room/aftermath.ts';
-import { type Fault, FAULTS, type MigrationCase, type Scene } from '../../../../helpers/move-room/faults.ts';
-import { MoveRoom } from '../../../../helpers/move-room/move-room.ts';
+import { violations } from '../../../../helpers/jobs/move-room/aftermath.ts';
+import { type Fault, FAULTS, type MigrationCase, type Scene } from '../../../../helpers/jobs/move-room/faults.ts';
+import { MoveRoom } from '../../../../helpers/jobs/move-room/move-room.ts';
 
 const STOPPED = 75;
 /** A job with a checkpoint outlives its host. */

@@ -1,9 +1,9 @@
 // Tests the trial restore of new checkpoints, and the fallback to the previous one.
 import test from 'ava';
 import { endOf, hasEnded } from '#runtime/jobs/job/core/job-state.ts';
-import { violations } from '../../../../helpers/move-room/aftermath.ts';
-import { MoveRoom } from '../../../../helpers/move-room/move-room.ts';
-import { startRequest } from '../../../../helpers/move-room/start-request.ts';
+import { violations } from '../../../../helpers/jobs/move-room/aftermath.ts';
+import { MoveRoom } from '../../../../helpers/jobs/move-room/move-room.ts';
+import { startRequest } from '../../../../helpers/jobs/move-room/start-request.ts';
 
 const MEMBERS = ['home', 'n1', 'n2'];
 

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { type ResourceTraits, reasonsToStay, type TaskTraits } from '#runtime/jobs/host/core/eligibility.ts';
 import { imagesDoNotFit, mayRunAway, refusal } from '#runtime/jobs/host/core/host-rules.ts';
-import { jobSpec } from '../../../../helpers/job-spec.ts';
+import { jobSpec } from '../../../../helpers/jobs/job-spec.ts';
 
 const paths = (...targets: string[]): ResourceTraits[] => targets.map((target) => ({ target }));
 const sockets = (...protocols: string[]): ResourceTraits[] =>

@@ -2,7 +2,7 @@
 import test from 'ava';
 import { mayRunAway } from '#runtime/jobs/host/core/host-rules.ts';
 import { environmentRecords } from '#runtime/jobs/host/core/job-environment.ts';
-import { jobSpec } from '../../../../helpers/job-spec.ts';
+import { jobSpec } from '../../../../helpers/jobs/job-spec.ts';
 
 const DESKTOP = ['XDG_RUNTIME_DIR=/run/user/1000', 'SSH_AUTH_SOCK=/run/user/1000/ssh', 'TMPDIR=/var/tmp'];
 const recordsOf = (patch: Parameters<typeof jobSpec>[0]) =>

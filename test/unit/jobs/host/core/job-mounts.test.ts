@@ -7,7 +7,7 @@ import {
   restoreMounts,
 } from '#runtime/jobs/host/core/job-mounts.ts';
 import { guestPaths } from '#runtime/common/model/job/guest-paths.ts';
-import { jobSpec } from '../../../../helpers/job-spec.ts';
+import { jobSpec } from '../../../../helpers/jobs/job-spec.ts';
 
 const ref = { home: 'fd00::1', id: '0a1b2c3d', generation: 2 };
 const paths = guestPaths(ref);

@@ -6,7 +6,7 @@ import {
   type RestoredMount,
   type RestoredTask,
 } from '#runtime/jobs/host/core/task-check.ts';
-import { jobSpec } from '../../../../helpers/job-spec.ts';
+import { jobSpec } from '../../../../helpers/jobs/job-spec.ts';
 
 const host = { net: 'net:[1]', mnt: 'mnt:[1]', pid: 'pid:[1]', ipc: 'ipc:[1]', uts: 'uts:[1]', user: 'user:[1]' };
 const inside = { ...host, net: 'net:[2]', mnt: 'mnt:[2]', pid: 'pid:[2]', ipc: 'ipc:[2]', uts: 'uts:[2]' };

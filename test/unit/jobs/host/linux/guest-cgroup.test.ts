@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { GuestCgroup } from '#runtime/jobs/host/linux/guest-cgroup.ts';
-import { folderWith } from '../../../../helpers/folder-with.ts';
+import { folderWith } from '../../../../helpers/common/folder-with.ts';
 
 const FILES = ['cpu.weight', 'cpu.weight.nice', 'cpu.max'];
 const LIMITS = { cpuPercent: 10, nice: 5 };

@@ -4,7 +4,7 @@ import { systemClock } from '#runtime/common/base/clock.ts';
 import { WHOLE_IMAGES } from '#runtime/system/criu/wire/page-server.ts';
 import type { Guest } from '#runtime/jobs/host/guest.ts';
 import { runDump } from '#runtime/jobs/host/source/dump-memory.ts';
-import { namedShell } from '../../../../helpers/named-shell.ts';
+import { namedShell } from '../../../../helpers/system/named-shell.ts';
 
 /** A guest whose CRIU is killed as soon as it starts. */
 const guest = {

@@ -8,7 +8,7 @@ import { RateLimiter } from '#runtime/network/discovery/wire/rate-limiter.ts';
 import { ReplayTable } from '#runtime/network/discovery/wire/replay-table.ts';
 import { isSignedWith, looksSigned } from '#runtime/network/discovery/wire/signature.ts';
 import { noCounts, type Verifier, verify } from '#runtime/network/discovery/wire/verifier.ts';
-import { announcementLines, SOME_KEY, signedMessage } from '../../../../helpers/ssdp-message.ts';
+import { announcementLines, SOME_KEY, signedMessage } from '../../../../helpers/network/ssdp-message.ts';
 
 const key = deriveKey(Buffer.alloc(32, 1), 'plumpos ssdp v1');
 const otherKey = deriveKey(Buffer.alloc(32, 2), 'plumpos ssdp v1');

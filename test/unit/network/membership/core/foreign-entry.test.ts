@@ -1,6 +1,6 @@
 // Tests how members of another protocol are listed.
 import test from 'ava';
-import { MemberRoom, memberEntry } from '../../../../helpers/member-room.ts';
+import { MemberRoom, memberEntry } from '../../../../helpers/network/member-room.ts';
 
 test('an incompatible member that has rebooted is listed once', (t) => {
   const room = new MemberRoom(38);

@@ -3,7 +3,7 @@ import test from 'ava';
 import { minSuspicionMs, suspicionMs } from '#runtime/network/membership/core/suspicion.ts';
 import { LAN } from '#runtime/network/membership/core/settings.ts';
 import { PROTOCOL } from '#runtime/common/model/member/member.ts';
-import { cluster, MemberRoom, memberEntry, type Simulated } from '../../../../helpers/member-room.ts';
+import { cluster, MemberRoom, memberEntry, type Simulated } from '../../../../helpers/network/member-room.ts';
 
 const types = (member: Simulated, of: Simulated) =>
   member.events.filter((event) => event.entry.id === of.entry.id).map((event) => event.type);

@@ -1,6 +1,6 @@
 // Members of a simulated cluster that claim the same node number.
 import test from 'ava';
-import { cluster, MemberRoom, memberEntry } from '../../../../helpers/member-room.ts';
+import { cluster, MemberRoom, memberEntry } from '../../../../helpers/network/member-room.ts';
 
 test('when members have the same number, the oldest keeps it and the others take free ones', (t) => {
   const room = new MemberRoom(31);

@@ -2,7 +2,7 @@
 import test from 'ava';
 import { claimNumber, NO_NUMBER, numberFor } from '#runtime/network/membership/core/numbers.ts';
 import { batchOf, soughtThrough } from '#runtime/network/discovery/core/sought-peers.ts';
-import { memberEntry } from '../../../../helpers/member-room.ts';
+import { memberEntry } from '../../../../helpers/network/member-room.ts';
 
 const NO_MAP = new Map<string, number>();
 

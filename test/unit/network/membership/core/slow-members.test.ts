@@ -1,6 +1,6 @@
 // Tests the extra time that slow members get before they are suspected or declared dead.
 import test from 'ava';
-import { MemberRoom, memberEntry, type Simulated } from '../../../../helpers/member-room.ts';
+import { MemberRoom, memberEntry, type Simulated } from '../../../../helpers/network/member-room.ts';
 
 test('a 32-bit member survives ten seconds of silence, which a 64-bit one does not, and is then found dead', (t) => {
   const room = new MemberRoom(1);

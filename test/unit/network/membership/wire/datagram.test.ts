@@ -4,7 +4,7 @@ import { PlumpError } from '#runtime/common/base/errors.ts';
 import { CPU_FLAGS } from '#runtime/common/model/cpu/cpu-flags.ts';
 import { IDS_PER_MESSAGE, type Message, type Update } from '#runtime/common/model/member/gossip-message.ts';
 import { DATAGRAM_BYTES, decodeDatagram, encodeDatagram } from '#runtime/network/membership/wire/datagram.ts';
-import { memberEntry } from '../../../../helpers/member-room.ts';
+import { memberEntry } from '../../../../helpers/network/member-room.ts';
 
 const id = (index: number) => memberEntry(index).id;
 const overlayOf = (key: string) => `fd00::${Buffer.from(key, 'base64').toString().trim().split(' ')[1]}`;

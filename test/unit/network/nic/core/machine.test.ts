@@ -1,8 +1,8 @@
 // Tests the DHCP client state machine with a virtual clock.
 import test from 'ava';
 import { DhcpMachine } from '#runtime/network/nic/core/machine.ts';
-import { DhcpRig } from '../../../../helpers/dhcp-rig.ts';
-import { VirtualClock } from '../../../../helpers/virtual-clock.ts';
+import { DhcpRig } from '../../../../helpers/network/dhcp-rig.ts';
+import { VirtualClock } from '../../../../helpers/common/virtual-clock.ts';
 
 test('an address is used only after DISCOVER, REQUEST and an ARP probe', (t) => {
   const rig = new DhcpRig();

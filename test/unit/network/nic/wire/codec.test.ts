@@ -5,7 +5,7 @@ import { arpAnnouncement, arpConflict, arpProbe, arpUses } from '#runtime/networ
 import { decodeReply, encodeRequest } from '#runtime/network/nic/wire/codec.ts';
 import { broadcastPacket } from '#runtime/network/nic/wire/udp-frame.ts';
 import { UdhcpcReader } from '#runtime/network/nic/wire/udhcpc-event.ts';
-import { dhcpReply, dotted, type ReplyFields } from '../../../../helpers/dhcp-reply.ts';
+import { dhcpReply, dotted, type ReplyFields } from '../../../../helpers/network/dhcp-reply.ts';
 
 const MAC = '02:00:00:0a:0b:0c';
 const BASE = { xid: 0x12345678, mac: MAC, type: 2 } as const;

@@ -2,7 +2,7 @@ import test from 'ava';
 import { messageBytes, type LoadMessage } from '#runtime/common/model/member/load-message.ts';
 import { OPEN_KNOBS } from '#runtime/policy/balance/core/knobs.ts';
 import type { StartPlace } from '#runtime/policy/balance/core/queue/starter.ts';
-import { BalanceRoom, jobFacts } from '../../../../helpers/balance-room.ts';
+import { BalanceRoom, jobFacts } from '../../../../helpers/policy/balance-room.ts';
 
 function clusterWith(counts: readonly number[]): BalanceRoom {
   const cluster = new BalanceRoom(counts.length);

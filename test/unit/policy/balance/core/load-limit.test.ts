@@ -1,7 +1,7 @@
 // The balancer keeps to a member's load limit for guests.
 import test from 'ava';
 import { OPEN_KNOBS } from '#runtime/policy/balance/core/knobs.ts';
-import { BalanceRoom, jobFacts } from '../../../../helpers/balance-room.ts';
+import { BalanceRoom, jobFacts } from '../../../../helpers/policy/balance-room.ts';
 
 test('a member takes guests only until its load reaches its load limit', (t) => {
   const cluster = new BalanceRoom(3);

@@ -1,7 +1,7 @@
 // An idle cluster gossips less often, and still knows where a job can run.
 import test from 'ava';
 import { FIELD } from '#runtime/common/model/member/load-message.ts';
-import { BalanceRoom, jobFacts } from '../../../../helpers/balance-room.ts';
+import { BalanceRoom, jobFacts } from '../../../../helpers/policy/balance-room.ts';
 
 const MEMBERS = 50;
 

@@ -1,6 +1,6 @@
 // The balancer's use of members behind Wi-Fi or a slow cable.
 import test from 'ava';
-import { BalanceRoom, jobFacts } from '../../../../helpers/balance-room.ts';
+import { BalanceRoom, jobFacts } from '../../../../helpers/policy/balance-room.ts';
 
 test('a large job does not cross a slow link, and a small one does', (t) => {
   const countsWith = (memoryMB: number, slowLinkMBs: number | undefined) => {

@@ -7,7 +7,7 @@ import {
   MemoryGuard,
   RETRY_DELAY_MS,
 } from '#runtime/policy/pools/core/memory-guard.ts';
-import { VirtualClock } from '../../../../helpers/virtual-clock.ts';
+import { VirtualClock } from '../../../../helpers/common/virtual-clock.ts';
 
 const MB = 2 ** 20;
 const TOTAL_MB = 1024;

@@ -5,8 +5,8 @@ import test, { type ExecutionContext } from 'ava';
 import { type Battery, Condition } from '#runtime/policy/power/core/condition.ts';
 import { readBattery } from '#runtime/policy/power/linux/battery.ts';
 import { readSensors } from '#runtime/policy/power/linux/sensors.ts';
-import { folderWith } from '../../../../helpers/folder-with.ts';
-import { VirtualClock } from '../../../../helpers/virtual-clock.ts';
+import { folderWith } from '../../../../helpers/common/folder-with.ts';
+import { VirtualClock } from '../../../../helpers/common/virtual-clock.ts';
 
 function sysfs(t: ExecutionContext, devices: Record<string, Record<string, string | number>>): string {
   const files = Object.entries(devices).flatMap(([device, values]) =>

@@ -4,7 +4,7 @@ import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { POWER_CALLS, type PowerRequest, type Risk } from '#runtime/common/model/member/power.ts';
 import { type Belongings, NodePower } from '#runtime/policy/power/core/node-power.ts';
 import { switchNodes } from '#runtime/policy/power/core/switch-nodes.ts';
-import { VirtualClock } from '../../../../helpers/virtual-clock.ts';
+import { VirtualClock } from '../../../../helpers/common/virtual-clock.ts';
 
 interface Guest {
   host: string;

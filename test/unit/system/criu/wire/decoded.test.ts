@@ -2,7 +2,7 @@ import test from 'ava';
 import { checkImages } from '#runtime/jobs/host/core/image-check.ts';
 import { mountsIn, namespacesIn, rightsIn, rootNamespacesIn } from '#runtime/system/criu/wire/decoded.ts';
 import { withoutDeletedSources, withoutMounts } from '#runtime/system/criu/wire/without-mounts.ts';
-import { CRIU_HEAD } from '../../../../helpers/criu-head.ts';
+import { CRIU_HEAD } from '../../../../helpers/system/criu-head.ts';
 
 function varint(value: number): Buffer {
   const bytes: number[] = [];

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { CRIU_HEAD } from '../../../../helpers/criu-head.ts';
+import { CRIU_HEAD } from '../../../../helpers/system/criu-head.ts';
 import { forgetSizes } from '#runtime/system/criu/wire/file-sizes.ts';
 import { readFields } from '#runtime/system/criu/wire/protobuf.ts';
 

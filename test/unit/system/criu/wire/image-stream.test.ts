@@ -1,6 +1,6 @@
 import test from 'ava';
 import { decodeFiles, encodeFiles, type StreamedFile } from '#runtime/system/criu/wire/image-stream.ts';
-import { inPieces } from '../../../../helpers/in-pieces.ts';
+import { inPieces } from '../../../../helpers/common/in-pieces.ts';
 
 function file(name: string, content: Buffer): StreamedFile {
   return {

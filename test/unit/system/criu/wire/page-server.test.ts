@@ -2,7 +2,7 @@ import test from 'ava';
 import { imageEntries } from '#runtime/system/criu/wire/entries.ts';
 import { pageImages } from '#runtime/system/criu/wire/page-server.ts';
 import { readFields } from '#runtime/system/criu/wire/protobuf.ts';
-import { inPieces } from '../../../../helpers/in-pieces.ts';
+import { inPieces } from '../../../../helpers/common/in-pieces.ts';
 
 const [OPEN, PARENT, ADD, FORCE_CLOSE] = [4, 5, 6, 0x1024];
 const [PRESENT, LAZY] = [4, 2];

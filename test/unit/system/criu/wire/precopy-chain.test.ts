@@ -10,8 +10,8 @@ import { fileOf } from '#runtime/system/criu/wire/pagemap.ts';
 import { PrecopyChain } from '#runtime/system/criu/wire/precopy-chain.ts';
 import { readFields } from '#runtime/system/criu/wire/protobuf.ts';
 import { storeImages } from '#runtime/jobs/host/target/image-sink.ts';
-import { folderWith } from '../../../../helpers/folder-with.ts';
-import { inPieces } from '../../../../helpers/in-pieces.ts';
+import { folderWith } from '../../../../helpers/common/folder-with.ts';
+import { inPieces } from '../../../../helpers/common/in-pieces.ts';
 
 const PAGE = 4096;
 const PID = 7;

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { CRIU_HEAD } from '../../../../helpers/criu-head.ts';
+import { CRIU_HEAD } from '../../../../helpers/system/criu-head.ts';
 import { rearmTimers } from '#runtime/system/criu/wire/timer-descriptors.ts';
 
 const field = (number: number, value: number) => Buffer.from([number << 3, value]);

@@ -1,6 +1,6 @@
 // Tests the options of a batch whose jobs are local processes. test/fuzz/batch.test.ts has those that GNU parallel can check.
 import test from 'ava';
-import { LocalBatch } from '../../../../helpers/local-batch.ts';
+import { LocalBatch } from '../../../../helpers/tools/local-batch.ts';
 
 const local = await LocalBatch.open();
 test.after.always(() => local[Symbol.dispose]());

@@ -8,9 +8,9 @@ import { makeLog } from '#runtime/common/base/log.ts';
 import { type ReportSources, writeReport } from '#runtime/tools/commands/report/write-report.ts';
 import { EventRing } from '#runtime/common/events/events.ts';
 import { encodeJoinCode } from '#runtime/common/model/join-code.ts';
-import { folderWith } from '../../../../helpers/folder-with.ts';
-import { scriptIo } from '../../../../helpers/script-io.ts';
-import { VirtualClock } from '../../../../helpers/virtual-clock.ts';
+import { folderWith } from '../../../../helpers/common/folder-with.ts';
+import { scriptIo } from '../../../../helpers/common/script-io.ts';
+import { VirtualClock } from '../../../../helpers/common/virtual-clock.ts';
 
 const SECRETS = {
   code: encodeJoinCode(randomBytes(32)),

@@ -2,7 +2,7 @@
 import test from 'ava';
 import { planStress } from '#runtime/tools/commands/stress/plan.ts';
 import { workloadsFor } from '#runtime/tools/commands/stress/workloads.ts';
-import { stressNode, stressPlan } from '../../../../helpers/stress-plan.ts';
+import { stressNode, stressPlan } from '../../../../helpers/tools/stress-plan.ts';
 
 test('home comes first and then the fastest member, and the notes name those that are left out', (t) => {
   const nodes = [

@@ -11,8 +11,8 @@ import { checkUser } from '#runtime/tools/commands/spawn-as.ts';
 import { stress } from '#runtime/tools/commands/stress/stress.ts';
 import type { MoveReport, WhyView } from '#runtime/common/model/job/job.ts';
 import { encodeJoinCode } from '#runtime/common/model/join-code.ts';
-import { nativePrograms } from '../../../../helpers/member-programs.ts';
-import { stressNode, stressPlan } from '../../../../helpers/stress-plan.ts';
+import { nativePrograms } from '../../../../helpers/system/member-programs.ts';
+import { stressNode, stressPlan } from '../../../../helpers/tools/stress-plan.ts';
 
 const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-stand-in-'));
 const log = path.join(directory, 'log');

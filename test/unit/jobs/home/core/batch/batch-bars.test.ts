@@ -2,10 +2,10 @@
 import test from 'ava';
 import { maskOf } from '#runtime/jobs/home/core/job-mask.ts';
 import type { Job } from '#runtime/jobs/job/core/job.ts';
-import { BalancedRoom } from '../../../../../helpers/balanced-room.ts';
-import { memberEntry } from '../../../../../helpers/member-room.ts';
-import { MoveRoom } from '../../../../../helpers/move-room/move-room.ts';
-import type { Program } from '../../../../../helpers/move-room/start-request.ts';
+import { BalancedRoom } from '../../../../../helpers/policy/balanced-room.ts';
+import { memberEntry } from '../../../../../helpers/network/member-room.ts';
+import { MoveRoom } from '../../../../../helpers/jobs/move-room/move-room.ts';
+import type { Program } from '../../../../../helpers/jobs/move-room/start-request.ts';
 
 const HOSTS = ['n1', 'n2', 'n3'];
 const batch = 'sweep';

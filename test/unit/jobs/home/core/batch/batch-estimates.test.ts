@@ -2,11 +2,11 @@
 import test from 'ava';
 import type { SlotRequest } from '#runtime/jobs/home/core/home-deps.ts';
 import type { Job } from '#runtime/jobs/job/core/job.ts';
-import { BalancedRoom } from '../../../../../helpers/balanced-room.ts';
-import { exit, guestOf, killForMemory, MB, use } from '../../../../../helpers/move-room/job-usage.ts';
-import { MoveRoom } from '../../../../../helpers/move-room/move-room.ts';
-import { viewsOf } from '../../../../../helpers/move-room/room-member.ts';
-import type { Program } from '../../../../../helpers/move-room/start-request.ts';
+import { BalancedRoom } from '../../../../../helpers/policy/balanced-room.ts';
+import { exit, guestOf, killForMemory, MB, use } from '../../../../../helpers/jobs/move-room/job-usage.ts';
+import { MoveRoom } from '../../../../../helpers/jobs/move-room/move-room.ts';
+import { viewsOf } from '../../../../../helpers/jobs/move-room/room-member.ts';
+import type { Program } from '../../../../../helpers/jobs/move-room/start-request.ts';
 
 const batch = 'sweep';
 const SIZES = { home: 256, n1: 256, n2: 1024 };

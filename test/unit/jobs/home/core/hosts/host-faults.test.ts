@@ -1,10 +1,10 @@
 // Makes each operation of a migration fail, hang or be refused on its host. The job must continue, on the source before
 // the commit point and on the target after it, and nothing may be left behind.
 import test from 'ava';
-import { violations } from '../../../../../helpers/move-room/aftermath.ts';
-import { MIGRATION_CASES, type MigrationCase, sceneOf } from '../../../../../helpers/move-room/faults.ts';
-import type { HostFault } from '../../../../../helpers/move-room/host-world.ts';
-import type { MoveRoom } from '../../../../../helpers/move-room/move-room.ts';
+import { violations } from '../../../../../helpers/jobs/move-room/aftermath.ts';
+import { MIGRATION_CASES, type MigrationCase, sceneOf } from '../../../../../helpers/jobs/move-room/faults.ts';
+import type { HostFault } from '../../../../../helpers/jobs/move-room/host-world.ts';
+import type { MoveRoom } from '../../../../../helpers/jobs/move-room/move-room.ts';
 
 const SOURCE = ['cantmove', 'list', 'link', 'precopy', 'quiet', 'dump', 'send', 'unlock', 'discard'] as const;
 const TARGET = [

@@ -2,8 +2,8 @@
 import test from 'ava';
 import { HostLiveness, type MemberMemory } from '#runtime/jobs/home/core/hosts/host-liveness.ts';
 import type { NodeView } from '#runtime/common/model/member/member.ts';
-import { RememberedMembers } from '../../../../../helpers/move-room/remembered-members.ts';
-import { VirtualClock } from '../../../../../helpers/virtual-clock.ts';
+import { RememberedMembers } from '../../../../../helpers/jobs/move-room/remembered-members.ts';
+import { VirtualClock } from '../../../../../helpers/common/virtual-clock.ts';
 
 function view(overlay: string, booted: number, state: NodeView['state'] = 'alive'): NodeView {
   return { name: 'n1', overlay, macs: ['52:54:00:00:00:01'], booted, state } as unknown as NodeView;

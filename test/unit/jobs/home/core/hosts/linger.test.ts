@@ -1,7 +1,7 @@
 // How long a host keeps a user's file access after that user's last job.
 import test from 'ava';
 import type { Job } from '#runtime/jobs/job/core/job.ts';
-import { MoveRoom } from '../../../../../helpers/move-room/move-room.ts';
+import { MoveRoom } from '../../../../../helpers/jobs/move-room/move-room.ts';
 import { hasEnded } from '#runtime/jobs/job/core/job-state.ts';
 
 const accessOf = (room: MoveRoom) => room.kernel.access.get(`1000 ${room.member('n1').host.overlay}`) ?? 'fenced';

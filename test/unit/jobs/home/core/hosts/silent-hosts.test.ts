@@ -1,7 +1,7 @@
 // A home in a simulated cluster whose hosts fall silent, answer too late or return.
 import test, { type ExecutionContext } from 'ava';
-import { exit, leaveLane, roomWithLinger, runPlain } from '../../../../../helpers/move-room/lane-steps.ts';
-import { MoveRoom } from '../../../../../helpers/move-room/move-room.ts';
+import { exit, leaveLane, roomWithLinger, runPlain } from '../../../../../helpers/jobs/move-room/lane-steps.ts';
+import { MoveRoom } from '../../../../../helpers/jobs/move-room/move-room.ts';
 import { endOf, hasEnded } from '#runtime/jobs/job/core/job-state.ts';
 
 test('a job on a silent host is lost and can be forgotten, and its copy is killed when the host returns', async (t) => {

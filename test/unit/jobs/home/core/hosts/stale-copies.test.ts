@@ -1,6 +1,6 @@
 // How a stale copy that its host cannot remove affects the other jobs of its user.
 import test from 'ava';
-import { MoveRoom } from '../../../../../helpers/move-room/move-room.ts';
+import { MoveRoom } from '../../../../../helpers/jobs/move-room/move-room.ts';
 import { messageOf } from '#runtime/common/base/errors.ts';
 import { hasEnded } from '#runtime/jobs/job/core/job-state.ts';
 

@@ -1,11 +1,11 @@
 // Injects every fault at every point of a capture and of the migration that follows it. Afterwards either the original
 // runs and nothing of its job is left, or it is the deputy and the job keeps the guarantees of any other.
 import test from 'ava';
-import { sampled } from '../../../../../helpers/sampled.ts';
+import { sampled } from '../../../../../helpers/common/sampled.ts';
 import type { Job } from '#runtime/jobs/job/core/job.ts';
-import { violations } from '../../../../../helpers/move-room/aftermath.ts';
-import { type Fault, FAULTS, type Scene } from '../../../../../helpers/move-room/faults.ts';
-import { MemoryProcess } from '../../../../../helpers/move-room/memory-process.ts';
+import { violations } from '../../../../../helpers/jobs/move-room/aftermath.ts';
+import { type Fault, FAULTS, type Scene } from '../../../../../helpers/jobs/move-room/faults.ts';
+import { MemoryProcess } from '../../../../../helpers/jobs/move-room/memory-process.ts';
 
 const CASE = { from: 'home', to: 'n1', locks: false };
 

@@ -1,7 +1,7 @@
 // `plumpos migrate` while the balancer is moving the same job.
 import test from 'ava';
 import { type Job, moveOf } from '#runtime/jobs/job/core/job.ts';
-import { MoveRoom } from '../../../../../helpers/move-room/move-room.ts';
+import { MoveRoom } from '../../../../../helpers/jobs/move-room/move-room.ts';
 
 function member(room: MoveRoom, name: string) {
   return { member: room.member(name).host.overlay };

@@ -2,15 +2,15 @@
 // The numbers that the job writes must have no gap or duplicate, and nothing may be left behind. The job may end only
 // if its host fails, its home reboots or a user ends it.
 import test from 'ava';
-import { sampled } from '../../../../../helpers/sampled.ts';
-import { violations } from '../../../../../helpers/move-room/aftermath.ts';
+import { sampled } from '../../../../../helpers/common/sampled.ts';
+import { violations } from '../../../../../helpers/jobs/move-room/aftermath.ts';
 import {
   type Fault,
   FAULTS,
   type MigrationCase,
   MIGRATION_CASES,
   sceneOf,
-} from '../../../../../helpers/move-room/faults.ts';
+} from '../../../../../helpers/jobs/move-room/faults.ts';
 
 /** The injection points of a migration without faults. */
 async function stepsOf(migration: MigrationCase): Promise<string[]> {

@@ -1,7 +1,7 @@
 // Migrations without faults in a simulated cluster, and the CPU and mount conditions that prevent one.
 import test from 'ava';
 import type { MoveReport } from '#runtime/common/model/job/job.ts';
-import { MoveRoom } from '../../../../../helpers/move-room/move-room.ts';
+import { MoveRoom } from '../../../../../helpers/jobs/move-room/move-room.ts';
 
 for (const [from, to] of [
   ['home', 'n1'],

@@ -2,7 +2,7 @@
 import test from 'ava';
 import type { GuestRef } from '#runtime/common/model/job/guest.ts';
 import type { Job } from '#runtime/jobs/job/core/job.ts';
-import { MoveRoom } from '../../../../../helpers/move-room/move-room.ts';
+import { MoveRoom } from '../../../../../helpers/jobs/move-room/move-room.ts';
 
 const RESERVATION_ID = 7;
 

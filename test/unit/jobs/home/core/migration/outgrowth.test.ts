@@ -1,7 +1,7 @@
 // Where home moves a job that has outgrown its host, and what the user learns if it cannot.
 import test from 'ava';
 import type { Job } from '#runtime/jobs/job/core/job.ts';
-import { MoveRoom } from '../../../../../helpers/move-room/move-room.ts';
+import { MoveRoom } from '../../../../../helpers/jobs/move-room/move-room.ts';
 
 const MB = 2 ** 20;
 

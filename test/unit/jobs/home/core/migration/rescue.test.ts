@@ -2,7 +2,7 @@
 import test from 'ava';
 import { endOf } from '#runtime/jobs/job/core/job-state.ts';
 import type { Hold } from '#runtime/common/model/job/guest.ts';
-import { MoveRoom } from '../../../../../helpers/move-room/move-room.ts';
+import { MoveRoom } from '../../../../../helpers/jobs/move-room/move-room.ts';
 
 /** A job on n1 has met an illegal instruction. n1 and n2 lack a feature of home. */
 async function heldJob(program = {}, urgency: Hold['urgency'] = 'needed') {

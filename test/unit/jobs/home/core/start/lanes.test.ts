@@ -1,8 +1,14 @@
 // Which jobs leave a lane, which get one, and when a lane ends.
 import test from 'ava';
 import { addressOf } from '#runtime/jobs/job/core/job.ts';
-import { exit, leaveLane, LINGER_MS, roomWithLinger, runPlain } from '../../../../../helpers/move-room/lane-steps.ts';
-import type { MoveRoom } from '../../../../../helpers/move-room/move-room.ts';
+import {
+  exit,
+  leaveLane,
+  LINGER_MS,
+  roomWithLinger,
+  runPlain,
+} from '../../../../../helpers/jobs/move-room/lane-steps.ts';
+import type { MoveRoom } from '../../../../../helpers/jobs/move-room/move-room.ts';
 
 /** The number of waiting lanes on the member, and of routes at home. */
 function kept(room: MoveRoom, name = 'n1'): number[] {

@@ -7,7 +7,7 @@ import {
   pinnedReasons,
   staysHome,
 } from '#runtime/jobs/home/core/start/placement.ts';
-import { jobSpec } from '../../../../../helpers/job-spec.ts';
+import { jobSpec } from '../../../../../helpers/jobs/job-spec.ts';
 
 const MB = 2 ** 20;
 const place: Candidate = {

@@ -1,13 +1,13 @@
 // Injects every fault at every point of a start. The program must start at most once, on another member if one is
 // suitable. The caller must get a running job or an error message, and nothing may be left behind.
 import test from 'ava';
-import { sampled } from '../../../../../helpers/sampled.ts';
+import { sampled } from '../../../../../helpers/common/sampled.ts';
 import type { Job } from '#runtime/jobs/job/core/job.ts';
 import type { StartAnswer } from '#runtime/jobs/home/core/hooks.ts';
-import { violations } from '../../../../../helpers/move-room/aftermath.ts';
-import { type Fault, FAULTS, MACHINE_FAULTS, type Scene } from '../../../../../helpers/move-room/faults.ts';
-import { exit, leaveLane, runPlain } from '../../../../../helpers/move-room/lane-steps.ts';
-import { MoveRoom } from '../../../../../helpers/move-room/move-room.ts';
+import { violations } from '../../../../../helpers/jobs/move-room/aftermath.ts';
+import { type Fault, FAULTS, MACHINE_FAULTS, type Scene } from '../../../../../helpers/jobs/move-room/faults.ts';
+import { exit, leaveLane, runPlain } from '../../../../../helpers/jobs/move-room/lane-steps.ts';
+import { MoveRoom } from '../../../../../helpers/jobs/move-room/move-room.ts';
 
 /** If `busy`, home is overloaded, so that `best` selects another member. */
 interface Start {

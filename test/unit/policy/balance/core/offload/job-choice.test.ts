@@ -1,7 +1,7 @@
 import test from 'ava';
 import { bestFitting, chooseJobs, mayLeave } from '#runtime/policy/balance/core/offload/job-choice.ts';
 import { BALANCE } from '#runtime/policy/balance/core/settings.ts';
-import { jobFacts } from '../../../../../helpers/balance-room.ts';
+import { jobFacts } from '../../../../../helpers/policy/balance-room.ts';
 
 const NOW = 100_000;
 const may = (patch: Parameters<typeof jobFacts>[1], reason: 'load' | 'memory' = 'load') =>

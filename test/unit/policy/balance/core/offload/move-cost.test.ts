@@ -1,5 +1,5 @@
 import test from 'ava';
-import { BalanceRoom, jobFacts } from '../../../../../helpers/balance-room.ts';
+import { BalanceRoom, jobFacts } from '../../../../../helpers/policy/balance-room.ts';
 
 test('if migrations are expensive, busy members request no capacity, but an idle member gets a job at once', (t) => {
   const cluster = new BalanceRoom(2);

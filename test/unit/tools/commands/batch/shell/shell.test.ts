@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import test from 'ava';
 import { CommandTemplate, type TemplateOptions } from '#runtime/tools/commands/batch/shell/command-template.ts';
-import { busybox } from '../../../../../helpers/busybox.ts';
+import { busybox } from '../../../../../helpers/builder/busybox.ts';
 
 const PATH = '/usr/bin:/bin';
 const OPTIONS = {

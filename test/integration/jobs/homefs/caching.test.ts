@@ -1,0 +1,100 @@
+// A host answers most calls from its caches, and still sees every change at home after a barrier.
+import { readFileSync } from 'node:fs';
+import test from 'ava';
+import { startFuzz } from '../../../helpers/common/fuzz.ts';
+import { HomefsRig } from '../../../helpers/jobs/homefs-rig.ts';
+
+const rig = await HomefsRig.open();
+// The host gets this machine's programs, with `home` as /mnt.
+const { link } = await rig.addHost({ root: '/', work: 'home' });
+await rig.asRoot('mount --bind work root/mnt; mount --rbind /dev root/dev; mount -t proc proc root/proc');
+test.after.always(() => rig[Symbol.asyncDispose]());
+
+const [FUSE_READ, FUSE_READDIR] = [15, 28];
+
+const [COLD_RUNS, WARM_RUNS, MAX_RUNS] = [2, 5, 100];
+
+/** Counts the pages that the kernel has reclaimed and then needed again. Those that homefs invalidates do not count. */
+const refaults = () => /^workingset_refault_file (\d+)$/m.exec(readFileSync('/proc/vmstat', 'utf8'))?.[1];
+
+/**
+ * Lists the requests of the worst warm run, each after a barrier as at the start of a job. A run is repeated only if it
+ * has read while the kernel refilled reclaimed pages. So is the next one, which asks for their access times.
+ */
+async function warmRequests(command: string): Promise<number[]> {
+  const warm: number[][] = [];
+  for (let run = 0, nextWarm = COLD_RUNS; warm.length < WARM_RUNS; run++) {
+    if (run === MAX_RUNS) throw new Error('the kernel keeps reclaiming cached pages');
+    await rig.sh('stat -f work');
+    link.requests = [];
+    const before = refaults();
+    const output = await rig.sh(`cd /mnt; export HOME=/mnt TMPDIR=/dev/shm; exec ${command}`, 'root');
+    if (output !== '') throw new Error(output);
+    const hasRead = link.requests.some((opcode) => opcode === FUSE_READ || opcode === FUSE_READDIR);
+    if (hasRead && refaults() !== before) nextWarm = run + COLD_RUNS;
+    if (run >= nextWarm) warm.push([...link.requests]);
+  }
+  return warm.reduce((worst, run) => (run.length > worst.length ? run : worst));
+}
+
+test.serial('a warm start of Python waits for at most 5 requests', async (t) => {
+  // Without -P, Python 3.13 also searches the working directory for a module.
+  const requests = await warmRequests('python3 -P -c pass');
+  t.log(requests.length);
+  t.true(requests.length <= 5, `opcodes ${requests}`);
+});
+
+test.serial('a warm gcc -c waits for at most 45 requests', async (t) => {
+  await rig.sh(`cd home; echo 'int twice(int);' >a.h; echo 'enum { TWO = 2 };' >b.h
+    printf '#include %s\\n' '<stdio.h>' '<stdlib.h>' '<string.h>' '"a.h"' '"b.h"' >a.c; echo 'int twice(int n) { return TWO * n; }' >>a.c`);
+  const requests = await warmRequests('gcc -O2 -c a.c');
+  t.log(requests.length);
+  t.true(requests.length <= 45, `opcodes ${requests}`);
+});
+
+test.serial(
+  'system files that are created, changed, replaced or closed to the user are seen after a barrier',
+  async (t) => {
+    await rig.asRoot('mkdir system; mount -t tmpfs -o mode=755 system system');
+    await rig.addHost({ usr: 'system' });
+    const after = async (change: string) => {
+      await rig.asRoot(`cd system; ${change}`);
+      return await rig.sh('stat -f usr >/dev/null; for i in 1 2; do ls usr; cat usr/d/f; done 2>&1 | tail -n 2');
+    };
+    t.is(await after('mkdir d'), 'd\ncat: usr/d/f: No such file or directory\n');
+    t.is(await after('echo one >d/f'), 'd\none\n');
+    t.is(await after('echo two >d/f; touch e'), 'e\ntwo\n');
+    t.is(await after('echo six >d/g; mv d/g d/f; rm e'), 'd\nsix\n');
+    t.is(await after('chmod 600 d/f'), 'd\ncat: usr/d/f: Permission denied\n');
+    t.is(await after('chmod 644 d/f'), 'd\nsix\n');
+    t.is(await after('chmod 700 d'), 'd\ncat: usr/d/f: Permission denied\n');
+  },
+);
+
+test.serial('a resting host has no access, keeps only public system files, and later sees their changes', async (t) => {
+  await rig.asRoot(`mkdir tools; mount -t tmpfs -o mode=755 tools tools; cd tools; mkdir d user; chown 1000 user
+    for f in same changed replaced group user/own; do head -c 1M /dev/urandom >$f; done; chgrp 1000 group; chmod 640 group
+    sleep 3`);
+  const { link: idle, port } = await rig.addHost({ idle: 'tools' });
+  await rig.sh('cat idle/{same,changed,replaced,group,user/own,d/new} >/dev/null; ls idle/d');
+  await rig.asRoot(`./homefs rest ${port}`);
+  t.regex(await rig.sh('cat idle/user/own; touch idle/user/new'), /^(.*Permission denied\n){2}$/);
+  await rig.asRoot(`cd tools; echo 1 | dd of=changed conv=notrunc status=none; echo 2 >next; mv next replaced; echo 3 >d/new
+    ../homefs wake ${port}`);
+  await rig.sh('stat -f idle');
+  const fetchedMB = async (name: string) => {
+    idle.bytesFromHome = 0;
+    t.is(await rig.sh(`cmp idle/${name} tools/${name}`), '');
+    return Math.round(idle.bytesFromHome / 2 ** 20);
+  };
+  for (const [name, megabytes] of Object.entries({ same: 0, changed: 1, replaced: 0, group: 1, 'user/own': 1 }))
+    t.is(await fetchedMB(name), megabytes, name);
+  t.is(await rig.sh('ls idle/d; cat idle/d/new'), 'new\n3\n');
+});
+
+test.serial('a home on FUSE, whose changes inotify misses, gives the results of a local disk', async (t) => {
+  await rig.addHost({ stacked: 'work' });
+  await rig.sh('mkdir home/local home/random');
+  const script = `python3 fixtures/random-operations.py ${startFuzz().seed} 3000 home/local work/random stacked/random`;
+  t.is(await rig.sh(script), 'same results\n');
+});
