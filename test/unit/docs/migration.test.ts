@@ -5,7 +5,7 @@ import { MIGRATION } from '../../helpers/docs/migration-rows.ts';
 import { limitsTables, openMosixTable } from '../../helpers/docs/migration-tables.ts';
 import { testFinder } from '../../helpers/docs/test-titles.ts';
 
-const GENERATED = /(?<=<!-- generated from test\/helpers\/migration-rows\.ts -->\n)[^]*?(?=<!-- end -->)/;
+const GENERATED = /(?<=<!-- generated from test\/helpers\/docs\/migration-rows\.ts -->\n)[^]*?(?=<!-- end -->)/;
 const TABLES = { 'docs/limits.md': limitsTables, 'docs/openmosix.md': openMosixTable };
 
 for (const [page, render] of Object.entries(TABLES)) {
