@@ -2,13 +2,14 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { messageOf } from '../common/base/errors.ts';
 import type { Home } from '../jobs/home/core/home.ts';
-import { LOCKED } from '../jobs/home/core/start/placement.ts';
 import type { Guests } from '../jobs/host/guests.ts';
 import { hasEnded } from '../jobs/job/core/job-state.ts';
 import { runCommand } from '../system/linux/process/run-command.ts';
 import { SCRATCH } from '../jobs/mfs/shares.ts';
 import type { GuestRef } from '../common/model/job/guest.ts';
 import type { SweepReport } from '../common/model/job/job.ts';
+import { obstacle } from '../common/model/obstacles/obstacle.ts';
+import { summaryOf } from '../common/model/obstacles/refusal.ts';
 import { NodePower } from '../policy/power/core/node-power.ts';
 import { Condition, type ConditionDeps } from '../policy/power/core/condition.ts';
 import { readBattery } from '../policy/power/linux/battery.ts';
@@ -60,8 +61,11 @@ async function cantmove(
   ref: GuestRef,
 ): Promise<readonly string[]> {
   const find = () => guests.all().find((guest) => guest.ref.id === ref.id && guest.record.state === 'running');
-  if (find()?.record.spec?.traits?.locked === true) return [LOCKED];
+  if (find()?.record.spec?.traits?.locked === true) return [obstacle('locked').text];
   if (migration.status.reason !== undefined) return [`this node ${migration.status.reason}`];
   // A guest that has ended or left in the meantime is no loss.
-  return await guests.cantmove(ref).catch((error: unknown) => (find() ? [`not examined: ${messageOf(error)}`] : []));
+  return await guests.cantmove(ref).then(
+    (found) => (found.length > 0 ? [summaryOf(found)] : []),
+    (error: unknown) => (find() ? [`not examined: ${messageOf(error)}`] : []),
+  );
 }

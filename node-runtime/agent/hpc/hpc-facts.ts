@@ -5,13 +5,13 @@ import { VERSION } from '../../common/base/version.ts';
 import type { HpcFacts, HpcGuest } from './core/hpc-files.ts';
 import type { HpcJob } from './core/job-files.ts';
 import { type Job, moveOf } from '../../jobs/job/core/job.ts';
-import { LOCKED } from '../../jobs/home/core/start/placement.ts';
 import { NO_MASK } from '../../common/model/job/job-mask.ts';
 import type { Guest } from '../../jobs/host/guest.ts';
 import { UsageCache } from '../../jobs/host/resources/usage-cache.ts';
 import type { SettingsFile } from '../../policy/settings/job-settings.ts';
 import type { Jobs } from '../jobs/jobs.ts';
 import type { NodeView } from '../../common/model/member/member.ts';
+import { isLock, type Obstacle, textsOf } from '../../common/model/obstacles/obstacle.ts';
 import { hasEnded, isSettled } from '../../jobs/job/core/job-state.ts';
 
 export interface FactsDeps {
@@ -37,7 +37,7 @@ const MAX_JOBS_SHOWN = 256;
 export class HpcFactsSource {
   readonly #deps: FactsDeps;
   /** By job: the cantmove reasons, the generation that they belong to, and when they were requested. */
-  readonly #reasons = new Map<Job, { readonly of: string; readonly at: number; readonly found: readonly string[] }>();
+  readonly #reasons = new Map<Job, { readonly of: string; readonly at: number; readonly found: readonly Obstacle[] }>();
   #checkedMs = Number.NEGATIVE_INFINITY;
   #guests: readonly HpcGuest[] = [];
   readonly #usage = new UsageCache<HpcGuest[]>();
@@ -87,10 +87,10 @@ export class HpcFactsSource {
       where: numbers.get(host) ?? 0,
       goingTo: move === undefined ? undefined : (numbers.get(move.to) ?? 0),
       moves,
-      locked: pinned.includes(LOCKED),
+      locked: pinned.some(isLock),
       mask: options.mask ?? NO_MASK,
       hints: options.hints ?? [],
-      cantmove: [...pinned, ...(this.#reasons.get(job)?.found ?? [])],
+      cantmove: textsOf([...pinned, ...(this.#reasons.get(job)?.found ?? [])]),
     };
   }
 
@@ -105,7 +105,7 @@ export class HpcFactsSource {
     const [job] = living.filter(isSettled).toSorted((a, b) => at(a) - at(b));
     if (job === undefined || now - at(job) < JOB_CHECK_INTERVAL_MS) return;
     this.#checkedMs = now;
-    const store = (found: readonly string[]) => this.#reasons.set(job, { of: generationKey(job), at: now, found });
+    const store = (found: readonly Obstacle[]) => this.#reasons.set(job, { of: generationKey(job), at: now, found });
     store(this.#reasons.get(job)?.found ?? []);
     // If the host does not reply, a later check retries.
     home.held(job).then(store, () => {});

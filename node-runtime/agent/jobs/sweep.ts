@@ -4,6 +4,7 @@ import { messageOf } from '../../common/base/errors.ts';
 import type { Home } from '../../jobs/home/core/home.ts';
 import type { HostOps } from '../../common/model/job/guest-ops.ts';
 import type { Stayed, SweepReport } from '../../common/model/job/job.ts';
+import { obstaclesOf } from '../../common/model/obstacles/refusal.ts';
 import type { MemberClient } from '../../network/rpc/member-client.ts';
 
 const MAX_CONCURRENT_MOVES = 4;
@@ -26,7 +27,7 @@ export async function expelGuests(
       await client.home(ref.home).takeAway(ref);
       return undefined;
     } catch (error) {
-      return { id: ref.id, command, reason: messageOf(error) };
+      return { id: ref.id, command, reason: messageOf(error), obstacles: obstaclesOf(error) };
     }
   });
 }

@@ -7,8 +7,9 @@ import { hasEnded } from '../job/core/job-state.ts';
 import { readStat } from '../../system/linux/process/process-state.ts';
 import { readText } from '../../system/linux/files/read-text.ts';
 import { PATHS } from '../../common/model/paths.ts';
+import { obstacle } from '../../common/model/obstacles/obstacle.ts';
 import type { Home } from './core/home.ts';
-import { IS_OUTER, isOuter, outerBlocker } from './core/start/outer-jobs.ts';
+import { isOuter, outerBlocker } from './core/start/outer-jobs.ts';
 import type { RunRequest } from './wire/decode.ts';
 
 const JOB_CGROUP = new RegExp(`^0::.*/${path.basename(PATHS.jobCgroups)}/([\\da-f]+)-(\\d+)$`, 'm');
@@ -46,7 +47,7 @@ export async function makeOuter(home: Home, caller: Process, limit: number): Pro
   const blocker = outerBlocker(job, running, limit);
   if (blocker !== undefined) throw refusal(blocker);
   if (hasPrivateFiles(caller.pid)) throw refusal('has files in its /dev/shm');
-  if (!isOuter(job)) await home.steer(job, { pin: IS_OUTER });
+  if (!isOuter(job)) await home.steer(job, { pin: obstacle('outer-job') });
 }
 
 /** Returns a deputy's outer job, and its request with the PIDs that home knows. */

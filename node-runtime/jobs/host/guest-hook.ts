@@ -2,6 +2,7 @@
 import type { ShimRecord } from '../../system/linux/process/shim.ts';
 import type { DumpRecord, ImageTarget } from '../../common/model/job/guest.ts';
 import type { TaskStatus } from '../../common/model/job/task.ts';
+import type { Obstacle } from '../../common/model/obstacles/obstacle.ts';
 import type { Guest } from './guest.ts';
 
 /** Returns the record of a dump with the feature's part. It throws to refuse the dump. */
@@ -17,8 +18,8 @@ export interface GuestHook {
   releaseTasks?(guest: Guest): Promise<boolean>;
   /** CRIU is about to dump the guest. The result is called once the images are complete. */
   beforeDump?(guest: Guest, to: ImageTarget): CompleteDump | Promise<CompleteDump>;
-  /** CRIU has dumped the guest, which has run since `cantmove` looked at it. Returns why it cannot leave after all. */
-  blockers?(guest: Guest): readonly string[];
+  /** Returns why the guest cannot leave. It is called while the guest runs, and again after its dump. */
+  obstacles?(guest: Guest): readonly Obstacle[];
   /** A migration is aborted, or a checkpoint is over. The tasks are thawed and have not run yet. */
   beforeResume?(guest: Guest): Promise<void>;
   /** CRIU is about to restore the guest. */

@@ -1,6 +1,6 @@
 // Describes the guests of this host for their homes.
 import { controllersOf, type GuestView } from '../../common/model/job/guest.ts';
-import { usesMfs } from './files/mfs-blockers.ts';
+import { usesMfs } from './files/mfs-obstacles.ts';
 import { guardOf } from './guard/guard-state.ts';
 import type { Guest } from './guest.ts';
 import { missingControllers } from './linux/guest-cgroup.ts';

@@ -7,6 +7,8 @@ import type { HostOps, ImageReceiver, SendImages } from '../../common/model/job/
 import type { GuestExit, GuestRef, GuestView, LaneOffer, Reservation } from '../../common/model/job/guest.ts';
 import { type JobTraits, MAX_JOBS_PER_HOME } from '../../common/model/job/job-spec.ts';
 import { GUESTS_FOLDER } from '../../common/model/job/guest-paths.ts';
+import { bounded, type Obstacle } from '../../common/model/obstacles/obstacle.ts';
+import { Refusal } from '../../common/model/obstacles/refusal.ts';
 import { readState } from '../../system/linux/files/state-file.ts';
 import { flushGuest, flushKilled } from './files/flush-guest.ts';
 import { Guest, type HostContext } from './guest.ts';
@@ -32,9 +34,9 @@ import { dropHold } from './guard/guard-state.ts';
 /** This member's admission rules. `promised` is the memory that is reserved for guests and not used yet. */
 export interface HostRules extends LaneRules {
   /** Returns the reason to refuse a reservation, or undefined. */
-  refusal(want: Reservation, promised: number): string | undefined;
+  refusal(want: Reservation, promised: number): Obstacle | undefined;
   /** Returns the reason why a guest with this much shared memory cannot be dumped, or undefined. */
-  imageMemoryShortage(sharedBytes: number, promised: number): string | undefined;
+  imageMemoryShortage(sharedBytes: number, promised: number): Obstacle | undefined;
 }
 
 /** Holds all guests of this member. The constructor recovers them from the records of the previous agent. */
@@ -78,9 +80,9 @@ export class Guests implements HostOps, ImageReceiver {
         'PLUMP_REFUSED',
         `job ${ref.id} generation ${ref.generation} is already reserved with another token or home`,
       );
-    const refusal =
-      this.#homeRefusal(ref) ?? this.#sharedAddress(ref, want) ?? this.#rules.refusal(want, this.#promised());
+    const refusal = this.#homeRefusal(ref) ?? this.#sharedAddress(ref, want);
     if (refusal !== undefined) throw new PlumpError('PLUMP_REFUSED', refusal);
+    this.#checkRules(want);
     const waiting = this.#lanes.take(ref, want);
     const guest = waiting ?? new Guest(this.#context, reservedRecord(ref, want));
     if (waiting === undefined) guest.begin();
@@ -104,10 +106,15 @@ export class Guests implements HostOps, ImageReceiver {
     guest.since = this.#context.clock.now();
     const extraBytes = imageBytes - want.imageBytes;
     if (extraBytes <= 0 || (state !== 'reserved' && state !== 'receiving')) return;
-    const refusal = this.#rules.refusal({ ...want, memoryBytes: 0, imageBytes: extraBytes }, this.#promised());
-    if (refusal !== undefined) throw new PlumpError('PLUMP_REFUSED', refusal);
+    this.#checkRules({ ...want, memoryBytes: 0, imageBytes: extraBytes });
     guest.update({ want: { ...want, imageBytes } });
   };
+
+  /** A reservation may be for a start, so its refusal lacks the word `cantmove`. */
+  #checkRules(want: Reservation): void {
+    const found = this.#rules.refusal(want, this.#promised());
+    if (found !== undefined) throw new Refusal([found], { message: found.text });
+  }
 
   start: HostOps['start'] = (ref, spec, token) =>
     this.#enqueue(ref, async (guest) => {
@@ -118,7 +125,7 @@ export class Guests implements HostOps, ImageReceiver {
   cantmove: HostOps['cantmove'] = (ref) =>
     this.#enqueue(ref, async (guest) => {
       const shortage = this.#imageMemoryShortage(guest);
-      return [...(shortage === undefined ? [] : [shortage]), ...(await cantMove(guest))];
+      return bounded([...(shortage === undefined ? [] : [shortage]), ...(await cantMove(guest))]);
     });
 
   /** A scan changes nothing and can take long, so it does not hold up the guest's other operations. */
@@ -248,7 +255,7 @@ export class Guests implements HostOps, ImageReceiver {
     return sharesAddress({ home, address }, claims) ? 'a job of another home has its address here' : undefined;
   }
 
-  #imageMemoryShortage(guest: Guest): string | undefined {
+  #imageMemoryShortage(guest: Guest): Obstacle | undefined {
     return this.#rules.imageMemoryShortage(guest.cgroup.sharedBytes, this.#promised());
   }
 

@@ -11,7 +11,7 @@ import { availableBytes } from '../../system/linux/memory-state.ts';
 import { Guests } from './guests.ts';
 import type { HostContext } from './guest.ts';
 import { FileClients } from './files/file-clients.ts';
-import { mfsRefusal } from './files/mfs-blockers.ts';
+import { mfsRefusal } from './files/mfs-obstacles.ts';
 import { GuestWatch } from './watch-guests.ts';
 
 /** What the host service needs. */

@@ -2,6 +2,8 @@
 // `ID error ERROR`. The last field is JSON, and responses may arrive in any order.
 import { withoutControls } from '../../common/base/controls.ts';
 import { ERROR_CODES, type ErrorCode, messageOf, PlumpError } from '../../common/base/errors.ts';
+import { bounded, type Obstacle } from '../../common/model/obstacles/obstacle.ts';
+import { obstaclesOf, receivedObstacles, Refusal } from '../../common/model/obstacles/refusal.ts';
 
 export const MAX_LINE_BYTES = 16 * 2 ** 20;
 
@@ -35,15 +37,17 @@ export function valueOf({ json }: RpcLine, what: string): unknown {
 }
 
 /** An error as it is sent to another member. */
-export function encodeRefusal(error: unknown): { readonly code: ErrorCode; readonly message: string } {
-  return { code: error instanceof PlumpError ? error.code : 'PLUMP_SYSTEM', message: messageOf(error) };
+export function encodeRefusal(error: unknown): { code: ErrorCode; message: string; obstacles?: Obstacle[] } {
+  const code = error instanceof PlumpError ? error.code : 'PLUMP_SYSTEM';
+  const obstacles = bounded(obstaclesOf(error));
+  return { code, message: messageOf(error), ...(obstacles.length > 0 && { obstacles }) };
 }
 
 /** Rebuilds another member's error. Control characters are removed, because the text is shown on users' terminals. */
 export function decodeRefusal(error: unknown): PlumpError {
-  const { code, message } = (error ?? {}) as { code?: unknown; message?: unknown };
+  const { code, message, obstacles } = (error ?? {}) as Readonly<Record<string, unknown>>;
   const text = typeof message === 'string' ? message.slice(0, 4096) : 'refused';
-  return new PlumpError(codeOfRefusal(code), withoutControls(text));
+  return new Refusal(receivedObstacles(obstacles), { code: codeOfRefusal(code), message: withoutControls(text) });
 }
 
 function codeOfRefusal(code: unknown): ErrorCode {

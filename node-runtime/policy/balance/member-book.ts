@@ -1,9 +1,9 @@
 // Assigns each member the small integer handle by which the balancer refers to it.
-import { architectureBlocker, is32Bit, type ProgramNeeds } from '../../common/model/cpu/architecture.ts';
+import { architectureObstacle, is32Bit, type ProgramNeeds } from '../../common/model/cpu/architecture.ts';
 import { criuTrouble } from '../../common/model/member/criu-trouble.ts';
 import { registerTrouble } from '../../common/model/cpu/cpu-compatibility.ts';
 import { cpuKind } from '../../common/model/cpu/cpu-rules.ts';
-import { sameCpuBlocker } from '../../common/model/cpu/same-cpu.ts';
+import { sameCpuObstacle } from '../../common/model/cpu/same-cpu.ts';
 import type { Handle } from '../../common/model/member/load-message.ts';
 import { hasSlowLink, type NodeView, isLiving } from '../../common/model/member/member.ts';
 import { homeRoleBlocker } from '../../common/model/member/roles.ts';
@@ -107,7 +107,7 @@ export class MemberBook implements HandleBook {
   /** Whether the member's architecture lets the program start there. */
   runs(member: Handle, program: ProgramNeeds): boolean {
     const view = this.viewOf(member);
-    return view === undefined || architectureBlocker(program, view) === undefined;
+    return view === undefined || architectureObstacle(program, view) === undefined;
   }
 
   /** Whether the role of a job's home lets the job run on the member. */
@@ -118,7 +118,7 @@ export class MemberBook implements HandleBook {
   /** Whether `--same-cpu` lets a job of this home run on the member. */
   hasSameCpu(member: Handle, home: Handle): boolean {
     const view = this.viewOf(member);
-    return member === home || (view !== undefined && sameCpuBlocker(this.viewOf(home), view) === undefined);
+    return member === home || (view !== undefined && sameCpuObstacle(this.viewOf(home), view) === undefined);
   }
 
   /** Whether a job can migrate to the member. Its home applies the CPU rules, and then names the kinds to avoid. */

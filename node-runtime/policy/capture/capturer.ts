@@ -1,13 +1,13 @@
 // Turns ordinary processes into jobs: checks that a process can be captured, starts its job, and migrates that.
 import { type Clock, sleep } from '../../common/base/clock.ts';
-import { messageOf, PlumpError } from '../../common/base/errors.ts';
+import { PlumpError } from '../../common/base/errors.ts';
 import type { Destination } from '../../jobs/home/core/migration/mover.ts';
 import {
   bestCandidates,
   type Candidate,
-  LOCKED,
+  criuObstacles,
   type Need,
-  placementBlockers,
+  placementObstacles,
 } from '../../jobs/home/core/start/placement.ts';
 import { type RunDeps, runProgram } from '../../jobs/home/run-program.ts';
 import { decodeDeputyRequest } from '../../jobs/home/wire/decode.ts';
@@ -15,12 +15,13 @@ import type { Job } from '../../jobs/job/core/job.ts';
 import { availableBytes } from '../../system/linux/memory-state.ts';
 import { is32Bit } from '../../common/model/cpu/architecture.ts';
 import type { MoveReport, WhyView } from '../../common/model/job/job.ts';
+import { FROZEN_KINDS } from '../../common/model/obstacles/capture-kinds.ts';
+import { obstacle, type Obstacle, textsOf } from '../../common/model/obstacles/obstacle.ts';
+import { noTarget, obstaclesOf, Refusal, whyView, withContext } from '../../common/model/obstacles/refusal.ts';
 import type { Copies } from './copies.ts';
 import { requestRecords } from './core/job-request.ts';
 import { highestLimits, privateBytesOf } from './core/process.ts';
-import { runAdvice } from './core/run-advice.ts';
 import { type Capturable, type Inspection, inspect, type OwnedProcess, stillThere } from './inspect.ts';
-import { FrozenRefusal } from './linux/copier.ts';
 import type { ProcessLocks } from './process-locks.ts';
 import { hasEnded } from '../../jobs/job/core/job-state.ts';
 
@@ -40,13 +41,12 @@ export interface CapturerDeps {
 const MAX_ATTEMPTS = 3;
 const RETRY_DELAY_MS = 100;
 const MAX_REMEMBERED = 64;
-const NOT_ON_32_BIT = 'processes cannot be captured on a 32-bit member';
 
 export class Capturer {
   readonly #deps: CapturerDeps;
   readonly #inProgress = new Set<number>();
   /** The latest refusals for state that only a frozen process shows. */
-  readonly #frozenRefusals = new Map<string, string>();
+  readonly #frozenRefusals = new Map<string, readonly Obstacle[]>();
 
   constructor(deps: CapturerDeps) {
     this.#deps = deps;
@@ -55,21 +55,18 @@ export class Capturer {
   /** The reasons that can be seen in the process itself, which is cheap. */
   async quickReasons(process: OwnedProcess): Promise<readonly string[]> {
     const found = await this.#inspect(process, true);
-    return 'reasons' in found ? found.reasons : [];
+    return 'reasons' in found ? textsOf(found.reasons) : [];
   }
 
   async why(process: OwnedProcess): Promise<WhyView> {
     const [found, places] = await Promise.all([this.#inspect(process), this.#deps.places()]);
-    const blockers = blockersFor(found, places);
+    const obstacles = obstaclesFor(found, places);
     const members = places
       .filter(({ self }) => !self)
-      .map((place) => ({ name: place.name, reasons: blockers(place).map(asCantmove) }));
-    const reasons = [...('reasons' in found ? found.reasons : []), ...immobility(places)].map(asCantmove);
-    const earlier = this.#frozenRefusals.get(keyOf(process));
-    const doubt = 'doubt' in found && { notAutomatic: found.doubt };
-    const advice = runAdvice(reasons);
-    const shown = reasons.length === 0 && earlier !== undefined ? [earlier] : reasons;
-    return { reasons: shown, ...doubt, ...(advice !== undefined && { advice }), members };
+      .map((place) => ({ name: place.name, obstacles: obstacles(place) }));
+    const own = [...('reasons' in found ? found.reasons : []), ...immobility(places)];
+    const shown = own.length > 0 ? own : (this.#frozenRefusals.get(keyOf(process)) ?? []);
+    return { ...whyView(shown, members), ...('doubt' in found && { notAutomatic: found.doubt.text }) };
   }
 
   /**
@@ -84,7 +81,7 @@ export class Capturer {
     try {
       for (let attempt = 1; ; attempt++) {
         const found = await this.#inspect(process);
-        if ('reasons' in found) throw refusal(found.reasons);
+        if ('reasons' in found) throw new Refusal(found.reasons);
         await check?.(found);
         try {
           return await this.#start(found);
@@ -111,7 +108,7 @@ export class Capturer {
   ): Promise<[Job, Destination]> {
     let to: Destination = 'best';
     const job = await this.capture(process, async (found) => {
-      if (isAutomatic && found.doubt !== undefined) throw refusal([found.doubt]);
+      if (isAutomatic && found.doubt !== undefined) throw new Refusal([found.doubt]);
       to = chooseDestination(found, await this.#deps.places(), targets);
     });
     return [job, to];
@@ -127,29 +124,31 @@ export class Capturer {
       const report = await run().home.move(job, to);
       return { ...report, totalMs: report.totalMs + ms, steps: [{ name: 'capture', ms }, ...report.steps] };
     } catch (cause) {
-      const code = cause instanceof PlumpError ? cause.code : 'PLUMP_SYSTEM';
-      const text = `process ${process.pid} has become a job, but did not migrate: ${messageOf(cause)}`;
-      throw new PlumpError(code, text, { cause });
+      throw withContext(`process ${process.pid} has become a job, but did not migrate`, cause);
     }
   }
 
   #remember(process: OwnedProcess, error: unknown): void {
-    if (!(error instanceof PlumpError && error.cause instanceof FrozenRefusal)) return;
-    this.#frozenRefusals.set(keyOf(process), error.cause.message);
+    const frozen = obstaclesOf(error).filter(({ kind }) => kind in FROZEN_KINDS);
+    if (frozen.length === 0) return;
+    this.#frozenRefusals.set(keyOf(process), frozen);
     for (const key of [...this.#frozenRefusals.keys()].slice(0, -MAX_REMEMBERED)) this.#frozenRefusals.delete(key);
   }
 
   async #inspect(process: OwnedProcess, isQuick = false): Promise<Inspection> {
     const { run, locks, inspected } = this.#deps;
     // Both the inspection and the copy use amd64's system call numbers and registers.
-    if (run().members.some((member) => member.self && is32Bit(member))) return { reasons: [NOT_ON_32_BIT] };
+    if (run().members.some((member) => member.self && is32Bit(member))) return { reasons: [obstacle('32-bit-home')] };
     const found = await inspect(process, { ...(await run().kernel.homeMounts()), isQuick });
     const own = 'reasons' in found ? found.reasons : memoryShortage(found);
-    if (!isQuick) inspected(process, own);
+    if (!isQuick) inspected(process, textsOf(own));
     const descendants = 'tree' in found ? found.tree : [];
     const holder = locks.holderFor(stillThere(process)) ?? descendants.find((one) => locks.has(one));
     const isOwnLock = holder?.pid === process.pid;
-    const lock = holder === undefined || isQuick ? [] : [isOwnLock ? LOCKED : `process ${holder.pid} is ${LOCKED}`];
+    const lock =
+      holder === undefined || isQuick
+        ? []
+        : [isOwnLock ? obstacle('locked') : obstacle('locked-relative', { pid: holder.pid })];
     return lock.length + own.length > 0 ? { reasons: [...lock, ...own] } : found;
   }
 
@@ -161,10 +160,7 @@ export class Capturer {
     if (!('run' in request)) throw new PlumpError('PLUMP_PROTOCOL', 'the request for a capture is no run request');
     const { pid, start, user, cwd } = first;
     const full = new AbortController();
-    const limit = new PlumpError(
-      'PLUMP_REFUSED',
-      asCantmove('this home runs its maximum of jobs (plumpos ctl set jobs)'),
-    );
+    const limit = new Refusal([obstacle('home-full')]);
     this.#deps.copies.expected.set(pid, plan.forwarded);
     const answer = await runProgram(
       { ...this.#deps.run(), capture: { parent: first.parent, limits: highestLimits(tree) } },
@@ -180,19 +176,18 @@ export class Capturer {
 }
 
 /** The original keeps its memory until the commit point. */
-function memoryShortage(found: Capturable): string[] {
-  const [wanted, free] = [memoryOf(found), availableBytes()].map((bytes) => Math.round(bytes / 2 ** 20));
-  return Number(wanted) < Number(free)
-    ? []
-    : [`copying it needs ${wanted} MB of memory at home, and ${free} MB are free`];
+function memoryShortage(found: Capturable): Obstacle[] {
+  const wanted = Math.round(memoryOf(found) / 2 ** 20);
+  const free = Math.round(availableBytes() / 2 ** 20);
+  return wanted < free ? [] : [obstacle('home-memory', { wanted, free })];
 }
 
 function memoryOf({ tree, plan }: Capturable): number {
   return plan.files.reduce((sum, { bytes, directory }) => sum + (directory ? 0 : bytes), privateBytesOf(tree));
 }
 
-function immobility(places: readonly Candidate[]): string[] {
-  return places.flatMap(({ self, name, immobile }) => (self && immobile !== undefined ? `${name} ${immobile}` : []));
+function immobility(places: readonly Candidate[]): Obstacle[] {
+  return criuObstacles(places.find(({ self }) => self));
 }
 
 /** A process may use every feature of this member's CPU. The target needs memory for it and for its images. */
@@ -209,9 +204,9 @@ function needOf(found: Inspection, places: readonly Candidate[]): Need {
   };
 }
 
-function blockersFor(found: Inspection, places: readonly Candidate[]): (place: Candidate) => string[] {
+function obstaclesFor(found: Inspection, places: readonly Candidate[]): (place: Candidate) => Obstacle[] {
   const need = needOf(found, places);
-  return (place) => placementBlockers(place, need);
+  return (place) => placementObstacles(place, need);
 }
 
 /** @throws PlumpError PLUMP_REFUSED if none of the targets can take the process */
@@ -220,28 +215,19 @@ function chooseDestination(
   places: readonly Candidate[],
   targets: 'best' | readonly string[],
 ): Destination {
-  if (immobility(places).length > 0) throw refusal(immobility(places));
+  if (immobility(places).length > 0) throw new Refusal(immobility(places));
   const others = places.filter(({ self }) => !self);
-  const blockers = blockersFor(found, places);
+  const obstacles = obstaclesFor(found, places);
   if (targets === 'best') {
     if (bestCandidates(others, needOf(found, places), () => 0).length > 0) return 'best';
-    const why = others.flatMap(blockers).join('; ');
-    throw refusal([`no other member can take it${why && `: ${why}`}`]);
+    throw noTarget(others.flatMap(obstacles));
   }
   const named = targets.flatMap((target) => others.filter(({ overlay }) => overlay === target));
-  const chosen = named.find((place) => blockers(place).length === 0);
+  const chosen = named.find((place) => obstacles(place).length === 0);
   if (chosen !== undefined) return { member: chosen.overlay };
-  throw refusal(named.length === 0 ? ['the target does not answer'] : named.flatMap(blockers));
+  throw new Refusal(named.length === 0 ? [obstacle('silent', { node: 'the target' })] : named.flatMap(obstacles));
 }
 
 function keyOf({ pid, start }: OwnedProcess): string {
   return `${pid} ${start}`;
-}
-
-function asCantmove(reason: string): string {
-  return `cantmove: ${reason}`;
-}
-
-function refusal(reasons: readonly string[]): PlumpError {
-  return new PlumpError('PLUMP_REFUSED', reasons.map(asCantmove).join('; '));
 }

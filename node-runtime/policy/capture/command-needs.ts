@@ -1,11 +1,12 @@
 // Applies the rules that keep a job of `plumpos run` at home to the commands of running processes.
 import path from 'node:path';
-import { usesReason } from '../../jobs/home/core/start/placement.ts';
+import { distinct, obstacle, type Obstacle } from '../../common/model/obstacles/obstacle.ts';
 import { findHomeNeeds, type HomeNeeds, type NeedsContext, WAL_REASON } from '../../jobs/home/home-needs.ts';
 import { decodeDeputyRequest } from '../../jobs/home/wire/decode.ts';
 import { runShim, userRecords } from '../../system/linux/process/shim.ts';
 import type { ProcessFacts, ProcessTree } from './core/process.ts';
 import { readStrings } from './linux/read-stat.ts';
+import { mountObstacle } from './core/surroundings.ts';
 
 type Mounts = Pick<NeedsContext, 'followed' | 'unfollowed'>;
 
@@ -14,15 +15,15 @@ const MAX_COMMANDS = 8;
 const TIMEOUT_MS = 5000;
 
 /** Returns the reasons that forbid a capture. */
-export async function readCommandNeeds(tree: ProcessTree, mounts: Mounts): Promise<readonly string[]> {
+export async function readCommandNeeds(tree: ProcessTree, mounts: Mounts): Promise<readonly Obstacle[]> {
   const commands = [...new Map(tree.map((process) => [process.argv.join('\0'), process])).values()];
   const found = (await Promise.all(commands.slice(0, MAX_COMMANDS).map((one) => needsOf(one, mounts)))).flat();
   const reasons = found.flatMap((needs) =>
     needs === undefined
-      ? ['its script could not be read']
-      : [...needs.used, ...needs.databases.map((database) => ({ ...database, reason: WAL_REASON }))].map(usesReason),
+      ? [obstacle('unread-script')]
+      : [...needs.used, ...needs.databases.map((database) => ({ ...database, reason: WAL_REASON }))].map(mountObstacle),
   );
-  return [...new Set(reasons)];
+  return distinct(reasons);
 }
 
 /** A relative name is tried in the current directory and in the one in which the shell has started the process. */

@@ -24,6 +24,7 @@ import { ageMsOf, readAgain, readStrings } from './linux/read-stat.ts';
 import type { StoredJob } from '../../jobs/home/wire/journal-entry.ts';
 import { C_CONSTANTS } from '../../common/model/c-constants.ts';
 import { pollUntil } from '../../common/base/poll-until.ts';
+import { Refusal } from '../../common/model/obstacles/refusal.ts';
 
 export interface CopiesDeps {
   readonly guests: Pick<Guests, 'all'>;
@@ -63,7 +64,7 @@ export class Copies implements CaptureOps {
     const frozen = await copier.run([step('freezing it', 'freeze', pid, BigInt(start), uid), this.#attachStep(job)]);
     // The process has run since it was inspected. Only what is read now, while it is frozen, can be relied on.
     const now = await inspect({ pid, start, uid }, { ...mounts, copier: copier.pid, server });
-    if ('reasons' in now) throw new PlumpError('PLUMP_BUSY', `cantmove: ${now.reasons.join('; ')}`);
+    if ('reasons' in now) throw new Refusal(now.reasons, { code: 'PLUMP_BUSY' });
     const { tree, plan } = now;
     const { user, parent } = tree[0];
     const isSameFamily = user.gid === job.spec.user.gid && Math.max(parent, 1) === (job.spec.parent ?? 1);

@@ -1,26 +1,24 @@
 // Inspects an ordinary process and its descendants without touching them.
-import { textOf } from '../../common/base/byte-text.ts';
-import { withoutControls } from '../../common/base/controls.ts';
 import { PlumpError } from '../../common/base/errors.ts';
 import type { ProcessStat } from '../../common/base/process-stat.ts';
 import type { NeedsContext } from '../../jobs/home/home-needs.ts';
-import { pinnedReasons } from '../../jobs/home/core/start/placement.ts';
+import { pinnedObstacles } from '../../jobs/home/core/start/placement.ts';
 import { touchedMounts } from '../../jobs/job/core/home-mounts.ts';
 import { checkFileAccess, type WantedFile } from '../../system/linux/files/access-check.ts';
 import type { UnfollowedMount } from '../../common/model/job/guest-ops.ts';
 import type { Mapping } from '../../common/model/job/mapping.ts';
 import { readCommandNeeds } from './command-needs.ts';
 import { descriptorDoubt } from './core/auto-rules.ts';
-import { confinementReasons } from './core/confinement.ts';
+import { confinementObstacles } from './core/confinement.ts';
 import { type CopiedFile, directoryOf } from './core/copied-files.ts';
 import { type DescriptorPlan, planDescriptors } from './core/descriptors.ts';
-import { aboutDescendant, captureReasons } from './core/eligibility.ts';
+import { aboutDescendant, captureObstacles } from './core/eligibility.ts';
 import { controlsTerminal, type TerminalState } from './core/job-request.ts';
 import { accessMode, type Descriptor, OPEN, type ProcessId, type ProcessTree, writesThrough } from './core/process.ts';
 import type { Surroundings } from './core/surroundings.ts';
 import { findKernelTies } from './linux/kernel-ties.ts';
-import { lockListingReasons } from './linux/lock-listing.ts';
-import { rivalReasons } from './linux/lock-rivals.ts';
+import { lockListingObstacles } from './linux/lock-listing.ts';
+import { rivalObstacles } from './linux/lock-rivals.ts';
 import { findOutsiders } from './linux/outsiders.ts';
 import { readCopiedFiles } from './linux/read-copied-files.ts';
 import { readTerminal, readTreeDescriptors } from './linux/read-descriptors.ts';
@@ -28,6 +26,7 @@ import { readConfinement, readDescendants, readProcess } from './linux/read-proc
 import { readUnixFacts } from './linux/read-socket.ts';
 import { readAgain } from './linux/read-stat.ts';
 import { C_CONSTANTS } from '../../common/model/c-constants.ts';
+import { displayable, obstacle, type Obstacle } from '../../common/model/obstacles/obstacle.ts';
 
 /** A process whose owner has been checked. */
 export interface OwnedProcess extends ProcessId {
@@ -40,11 +39,11 @@ export interface Capturable {
   readonly plan: DescriptorPlan;
   readonly terminal: TerminalState | undefined;
   /** Why it is not captured automatically, although nothing shows that its result would change. */
-  readonly doubt?: string;
+  readonly doubt?: Obstacle;
 }
 
 /** The reasons why a process cannot be captured, or else what its capture needs. */
-export type Inspection = { readonly reasons: readonly string[] } | Capturable;
+export type Inspection = { readonly reasons: readonly Obstacle[] } | Capturable;
 
 export interface InspectOptions extends Pick<NeedsContext, 'followed' | 'unfollowed'> {
   /** Skips the checks that read other processes or start a program, and may therefore miss a reason. */
@@ -57,20 +56,16 @@ export interface InspectOptions extends Pick<NeedsContext, 'followed' | 'unfollo
 
 const CAN_CAPTURE = process.arch === 'x64';
 const MAX_REASONS = 32;
-const MAX_REASON_LENGTH = 500;
 
 /** @throws PlumpError PLUMP_REFUSED if the process has exited */
 export async function inspect(process: OwnedProcess, options: InspectOptions): Promise<Inspection> {
-  if (!CAN_CAPTURE) return { reasons: ['only x86-64 members can capture processes'] };
+  if (!CAN_CAPTURE) return { reasons: [obstacle('32-bit-home')] };
   const stats = readDescendants(stillThere(process), C_CONSTANTS.MAX_CAPTURED_PROCESSES);
   const confined = treeConfinement(stats, process.uid, options.copier);
-  const result =
-    confined.length > 0
-      ? { reasons: confined }
-      : await inspectState(stats, { ...options, unfollowed: options.unfollowed.map(forCapture) });
+  const result = confined.length > 0 ? { reasons: confined } : await inspectState(stats, options);
   // Everything above was read by pid.
   stillThere(process);
-  return 'reasons' in result ? { reasons: result.reasons.slice(0, MAX_REASONS).map(displayable) } : result;
+  return 'reasons' in result ? { reasons: displayable(result.reasons, MAX_REASONS) } : result;
 }
 
 /** @throws PlumpError PLUMP_REFUSED if the process has exited, even if another one has its pid now */
@@ -80,23 +75,11 @@ export function stillThere(process: ProcessId): ProcessStat {
   return stat;
 }
 
-/** A capture examines open files as root, which a FUSE or network mount may deny or block forever. */
-function forCapture(mount: UnfollowedMount): UnfollowedMount {
-  const reason = "only a job that 'plumpos run' has started can migrate with files on FUSE or a network";
-  return mount.isOptional ? { ...mount, reason } : mount;
-}
-
-function displayable(reason: string): string {
-  return withoutControls(textOf(reason), '?').slice(0, MAX_REASON_LENGTH);
-}
-
-function treeConfinement(stats: readonly ProcessStat[], uid: number, copier: number | undefined): string[] {
+function treeConfinement(stats: readonly ProcessStat[], uid: number, copier: number | undefined): Obstacle[] {
   if (stats.length > C_CONSTANTS.MAX_CAPTURED_PROCESSES)
-    return [`it has more than ${C_CONSTANTS.MAX_CAPTURED_PROCESSES - 1} descendants`];
+    return [obstacle('descendants', { number: C_CONSTANTS.MAX_CAPTURED_PROCESSES - 1 })];
   const reasonsOf = ({ pid, state }: ProcessStat) =>
-    state === 'Z'
-      ? ['it has exited, but has not been waited for']
-      : confinementReasons(readConfinement(pid), uid, copier);
+    state === 'Z' ? [obstacle('zombie')] : confinementObstacles(readConfinement(pid), uid, copier);
   const [first, ...descendants] = stats as [ProcessStat, ...ProcessStat[]];
   const own = reasonsOf(first);
   if (own.length > 0) return own;
@@ -141,14 +124,14 @@ async function inspectState(stats: readonly ProcessStat[], options: InspectOptio
   const reasons = [...('reasons' in found ? found.reasons : []), ...needs, ...ties];
   if ('reasons' in found || reasons.length > 0) return { reasons };
   // A process that has exited meanwhile has no program, and `inspect` reports that.
-  const listings = found.plan.locks.length > 0 ? await lockListingReasons(tree).catch(() => []) : [];
+  const listings = found.plan.locks.length > 0 ? await lockListingObstacles(tree).catch(() => []) : [];
   if (listings.length > 0) return { reasons: listings };
   const { copier, server } = options;
   const ignored = [...tree.map(({ pid }) => pid), server ?? []].flat();
-  const rivals = await rivalReasons({ locks: found.plan.locks, uid: tree[0].user.uid, ignored, copier });
+  const rivals = await rivalObstacles({ locks: found.plan.locks, uid: tree[0].user.uid, ignored, copier });
   if (rivals.length > 0) return { reasons: rivals };
-  const doubt = descriptorDoubt(found.plan, around);
-  return doubt === undefined ? found : { ...found, doubt: displayable(doubt) };
+  const [doubt] = displayable([descriptorDoubt(found.plan, around) ?? []].flat());
+  return doubt === undefined ? found : { ...found, doubt };
 }
 
 function judge(tree: ProcessTree, around: Surroundings): Inspection {
@@ -156,10 +139,10 @@ function judge(tree: ProcessTree, around: Surroundings): Inspection {
   const onTerminal = plan.forwarded.find(({ as }) => as === 'tty')?.descriptor;
   const terminal = onTerminal && readTerminal(onTerminal);
   const reasons = [
-    ...pinnedReasons({ user: tree[0].user, network: { address: '' } }, false, []),
-    ...(onTerminal && !terminal ? ['its terminal has hung up'] : []),
-    ...(terminal && controlsTerminal(tree[0], terminal) ? ['it has switched its terminal to raw mode'] : []),
-    ...captureReasons(tree, around, plan),
+    ...pinnedObstacles({ user: tree[0].user, network: { address: '' } }, false, []),
+    ...(onTerminal && !terminal ? [obstacle('hung-up')] : []),
+    ...(terminal && controlsTerminal(tree[0], terminal) ? [obstacle('raw-terminal')] : []),
+    ...captureObstacles(tree, around, plan),
   ];
   return reasons.length > 0 ? { reasons } : { tree, plan, terminal };
 }

@@ -7,7 +7,6 @@ import { messageOf, PlumpError } from '../../common/base/errors.ts';
 import type { Log } from '../../common/base/log.ts';
 import type { EventRing } from '../../common/events/events.ts';
 import type { Destination } from '../../jobs/home/core/migration/mover.ts';
-import { LOCKED } from '../../jobs/home/core/start/placement.ts';
 import type { Job } from '../../jobs/job/core/job.ts';
 import { readStat } from '../../system/linux/process/process-state.ts';
 import { readText } from '../../system/linux/files/read-text.ts';
@@ -16,6 +15,7 @@ import type { MoveReport, WhyView } from '../../common/model/job/job.ts';
 import { PATHS } from '../../common/model/paths.ts';
 import type { AutoView, ProcessView } from '../../common/model/job/process.ts';
 import { homeRoleBlocker } from '../../common/model/member/roles.ts';
+import { obstacle } from '../../common/model/obstacles/obstacle.ts';
 import type { SettingsFile } from '../settings/job-settings.ts';
 import { AutoCapture, type AutoCaptureDeps, type AutoOutcome } from './auto-capture.ts';
 import { AutoUsers } from './auto-users.ts';
@@ -91,7 +91,11 @@ export class Processes implements Disposable {
   listed(): (ListedProcess & { readonly locked: boolean })[] {
     return this.#list.all().map((process) => {
       const locked = this.#locks.has(process);
-      return { ...process, locked, cantmove: locked ? [LOCKED, ...process.cantmove] : process.cantmove };
+      return {
+        ...process,
+        locked,
+        cantmove: locked ? [obstacle('locked').text, ...process.cantmove] : process.cantmove,
+      };
     });
   }
 

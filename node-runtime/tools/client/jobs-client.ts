@@ -26,6 +26,7 @@ import type {
 } from '../../common/model/job/job.ts';
 import { decodeCores } from '../../common/model/job/job-spec.ts';
 import { type AutoView, decodeAutoView, decodeProcessView, type ProcessView } from '../../common/model/job/process.ts';
+import { receivedObstacles } from '../../common/model/obstacles/refusal.ts';
 
 /** The operations on jobs. All of them go through this machine's agent. */
 export interface JobsClient {
@@ -126,11 +127,12 @@ const decodeProgress: Decoder<MoveProgress> = object({
 
 const stayed = object({ id: text(), pid: optional(integer()), command: displayText, reason: text() });
 const decodeSweep: Decoder<SweepReport> = object({ moved: integer(), stayed: list(stayed) });
+const reasons = { reasons: list(text()), obstacles: optional(receivedObstacles) };
 const decodeWhy: Decoder<WhyView> = object({
-  reasons: list(text()),
+  ...reasons,
   notAutomatic: optional(text()),
   advice: optional(text()),
-  members: list(object({ name: text(), reasons: list(text()) })),
+  members: list(object({ name: text(), ...reasons })),
 });
 
 const decodePlace: Decoder<PlaceView> = object({ overlay: text(), closed: optional(text()) });

@@ -5,9 +5,10 @@ import { messageOf, PlumpError } from '../../common/base/errors.ts';
 import type { OptionTable } from '../../common/cli/options.ts';
 import { csvText, EXPORT_TABLES, exportRows, jsonText } from '../../common/display/history-export.ts';
 import type { Period } from '../../common/model/history.ts';
-import type { WhyView } from '../../common/model/job/job.ts';
+import type { Reasons, WhyView } from '../../common/model/job/job.ts';
 import { decodeControlRequest } from '../../common/model/member/member-control.ts';
 import { decodePowerRequest, decodeWakeRequest } from '../../common/model/member/power.ts';
+import { textsOf } from '../../common/model/obstacles/obstacle.ts';
 import { historySummary, momentAt } from './history-summary.ts';
 import type { Snapshots } from './snapshots.ts';
 import { startRequestOf } from './start-request.ts';
@@ -120,13 +121,13 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>(
 async function jobDetails({ cluster, query }: RouteContext): Promise<JobDetails> {
   const [jobPid, job] = [numberIn(query, 'pid'), query.get('id') ?? ''];
   const asReason = (error: unknown): WhyView => ({ reasons: [messageOf(error)], members: [] });
-  const [{ reasons, members }, moves] = await Promise.all([
+  const [why, moves] = await Promise.all([
     cluster.jobs.why(jobPid).catch(asReason),
     job === '' ? [] : cluster.history.records('moves', { from: 0, to: cluster.now(), job }).catch(() => []),
   ]);
-  const plain = (reason: string) => reason.replace(/^cantmove: /, '');
-  const targets = members.map((member) => [member.name, member.reasons.map(plain).join('; ')] as const);
-  return { reasons: reasons.map(plain), targets, nice: cluster.niceOf(jobPid), moves };
+  const plain = ({ obstacles, reasons }: Reasons) => (obstacles?.length ? textsOf(obstacles) : reasons);
+  const targets = why.members.map((member) => [member.name, plain(member).join('; ')] as const);
+  return { reasons: plain(why), targets, nice: cluster.niceOf(jobPid), moves };
 }
 
 async function exportHistory({ cluster, query }: RouteContext): Promise<Document> {

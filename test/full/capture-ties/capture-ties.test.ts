@@ -53,7 +53,10 @@ test.serial('a job whose connection has been reset stays until it has noticed', 
 until [ -s pid ]; do sleep 0.05; done; plumpos migrate $(cat pid) n1 >/dev/null
 touch abort; until [ -e aborted ]; do sleep 0.05; done; plumpos migrate $(cat pid) n2
 touch stop; wait; cat out`;
-  t.regex(await userShell(lab, 'ties/reset')(script), /^plumpos: cantmove: a connection has been reset.*\nchecked$/);
+  t.regex(
+    await userShell(lab, 'ties/reset')(script),
+    /^plumpos: cantmove: a connection has been reset.*\n  try again in a moment\nchecked$/,
+  );
 });
 
 for (const [what, mode] of Object.entries({ TCP: 'reset', 'a unix packet socket': 'reset_packets' }))
@@ -64,7 +67,7 @@ touch abort; until [ -e aborted ]; do sleep 0.05; done; plumpos migrate $! n2
 touch stop; wait; cat out`;
     t.regex(
       await userShell(lab, `ties/run-${mode}`)(script),
-      /^plumpos: cantmove: a connection has been reset.*\nchecked$/,
+      /^plumpos: cantmove: a connection has been reset.*\n  try again in a moment\nchecked$/,
     );
   });
 

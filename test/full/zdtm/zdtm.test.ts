@@ -13,7 +13,7 @@ const REFUSED = {
   file_fown: /signal-driven I\/O/,
   session00: /another process group/,
   sigpending: /has not been waited for/,
-  socket_queues: /not a connected stream/,
+  socket_queues: /carries datagrams/,
   unlink_largefile: /holds more than 128 MB/,
   zombie00: /has not been waited for/,
 };

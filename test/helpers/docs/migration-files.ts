@@ -1,10 +1,12 @@
 // The row type of docs/limits.md, its rows about files, and test titles that several rows share.
+import type { ObstacleKind } from '#runtime/common/model/obstacles/obstacle.ts';
 
 /** A kind of program or resource, and whether it can migrate. */
 export interface MigrationRow {
   readonly what: string;
-  readonly moves: 'yes' | 'no';
-  /** Conditions or limits. For what cannot move, the text of `plumpos ps --why` in backticks. */
+  /** Set if it cannot move. */
+  readonly obstacle?: ObstacleKind;
+  /** Conditions or limits. */
   readonly how: string;
   /** What openMosix's documents say; empty if they say nothing. */
   readonly openMosix: string;
@@ -19,114 +21,110 @@ export const KINDS = 'memory, semaphores, queues, files, locks, sockets, timers 
 export const FILES: readonly MigrationRow[] = [
   {
     what: 'files that are read, written, appended to, mapped or renamed',
-    moves: 'yes',
     how: "every host uses home's files; see the [caveats](#files)",
     openMosix: 'yes: through home, or oMFS with DFSA',
     test: KINDS,
   },
   {
     what: 'a directory that is being read',
-    moves: 'no',
-    how: '`it is in the middle of reading the directory PATH`: see [Files](#files)',
+    obstacle: 'directory-walk',
+    how: 'see [Files](#files)',
     openMosix: '',
     test: 'a job does not migrate in the middle of a directory walk, and does afterwards',
   },
   {
     what: 'files, mappings and the working directory in [/mfs](jobs.md#other-members-files-mfs)',
-    moves: 'yes',
     how: 'each host opens them on the member that has them',
     openMosix: 'yes: oMFS',
     test: 'a job migrates with its open files, mappings, directory and selected member in /mfs',
   },
   {
-    what: 'a deleted file or an inotify watch in /mfs',
-    moves: 'no',
-    how: '`PATH was deleted or replaced, so no other member can open it`, `an inotify watch in /mfs`',
+    what: 'a file in /mfs',
+    obstacle: 'mfs-deleted',
+    how: '',
     openMosix: '',
     test: 'a deleted, replaced, locked or watched file in /mfs keeps a job on its host',
   },
   {
     what: 'a file in /mfs that the job has locked, until it closes the file',
-    moves: 'no',
-    how: '`it has locked a file in /mfs, and still has it open`',
+    obstacle: 'mfs-lock',
+    how: '',
     openMosix: '',
     test: 'a deleted, replaced, locked or watched file in /mfs keeps a job on its host',
   },
   {
     what: 'a program with files open on a disk that home has unmounted',
-    moves: 'no',
-    how: '`it uses PATH, which home has unmounted`; only a dump detects this, so the first attempt pauses the job',
+    obstacle: 'unmounted-disk',
+    how: 'only a dump detects this, so the first attempt pauses the job',
     openMosix: '',
     test: 'a disk that home has unmounted pins a job that uses it, and is dropped from a job that does not',
   },
   {
     what: 'fcntl locks and flock',
-    moves: 'yes',
     how: 'the locks stay held; in the first migration from home another process can take one, and the job then waits',
     openMosix: '',
     test: KINDS,
   },
   {
     what: 'a flock on a directory, before the first migration',
-    moves: 'no',
-    how: '`its flock on PATH would not hold on another member`',
+    obstacle: 'directory-lock',
+    how: '',
     openMosix: '',
     test: 'a flock on a file holds after a migration, and one on a directory keeps the job at home',
   },
   {
     what: 'a SQLite database in WAL mode',
-    moves: 'no',
-    how: '`the SQLite database PATH is open in WAL mode`',
+    obstacle: 'wal-database',
+    how: '',
     openMosix: '',
     test: 'jobs with one WAL database run on one member, or wait for each other',
   },
   {
     what: 'a deleted file that is still open',
-    moves: 'yes',
     how: 'up to 128 MB, even if its directory was removed too',
     openMosix: '',
     test: 'open files of removed directories migrate, and leave no file behind',
   },
   {
     what: 'a deleted open file above 128 MB',
-    moves: 'no',
-    how: '`PATH was deleted and holds more than 128 MB`',
+    obstacle: 'deleted-large',
+    how: '',
     openMosix: '',
     test: `${REASON_TEST} a large deleted file`,
   },
   {
     what: 'an open file whose name was deleted but which has another name',
-    moves: 'no',
-    how: '`PATH was deleted, but the file has another name`',
+    obstacle: 'deleted-link',
+    how: '',
     openMosix: '',
     test: `${REASON_TEST} a deleted file that has another link`,
   },
-  { what: 'inotify', moves: 'yes', how: '', openMosix: '', test: KINDS },
+  { what: 'inotify', how: '', openMosix: '', test: KINDS },
   {
     what: 'a deleted working directory',
-    moves: 'no',
-    how: '`its directory PATH was deleted`',
+    obstacle: 'deleted-directory',
+    how: '',
     openMosix: '',
     test: `${REASON_TEST} a deleted directory`,
   },
   {
     what: 'a file or directory that the user cannot reopen (changed mode, execute-only program)',
-    moves: 'no',
-    how: '`PATH could not be opened again by its user`',
+    obstacle: 'denied-file',
+    how: '',
     openMosix: '',
     test: `${REASON_TEST} files that its user could not reopen`,
   },
   {
     what: 'a program that [depends on](jobs.md#files) /run, or a FUSE or network mount that is not listed',
-    moves: 'no',
-    how: '`it uses PATH: …`',
+    obstacle: 'needs-home',
+    how: '',
     openMosix: '',
     test: PINNED,
   },
   {
     what: 'a device: sound, graphics, /dev/fuse, /dev/kvm',
-    moves: 'no',
-    how: '`device /dev/NAME`; null, zero, full, random, urandom, tty and ptmx move',
+    obstacle: 'device',
+    how: 'null, zero, full, random, urandom, tty and ptmx move',
     openMosix: 'special files are not in oMFS',
     test: `${REASON_TEST} a device`,
   },

@@ -25,7 +25,11 @@ export function testCapturedState(lab: LabUnderTest): void {
 
   test.serial('a job does not migrate in the middle of a directory walk, and does afterwards', async (t) => {
     const { stdout, stderr } = await lab.as('head', 'alice', script('directory-walk.sh'));
-    t.regex(stdout, /cantmove: it is in the middle of reading the directory \/home\/alice\/walk .*\nmoved\n$/, stderr);
+    t.regex(
+      stdout,
+      /cantmove: it is in the middle of reading the directory \/home\/alice\/walk .*\n  try again in a moment\nmoved\n$/,
+      stderr,
+    );
   });
 
   test.serial('cp -x neither migrates nor is captured, and copies every directory', async (t) => {

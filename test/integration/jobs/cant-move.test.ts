@@ -7,7 +7,8 @@ import { createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test from 'ava';
-import { type JobTasks, findMigrationBlockers } from '#runtime/jobs/host/source/cant-move.ts';
+import { textsOf } from '#runtime/common/model/obstacles/obstacle.ts';
+import { type JobTasks, findMigrationObstacles } from '#runtime/jobs/host/source/cant-move.ts';
 import { openedByRoot } from '#runtime/jobs/host/source/refused-files.ts';
 import { compileC } from '../../helpers/system/compile-c.ts';
 import { nativePrograms } from '../../helpers/system/member-programs.ts';
@@ -38,7 +39,7 @@ async function holding(argv: readonly string[], by: { uid?: number; gid?: number
 }
 
 const reasonsOf = (pid: number, more: Partial<JobTasks> = {}) =>
-  findMigrationBlockers({ pids: [pid], user: alice, shim, ...more });
+  findMigrationObstacles({ pids: [pid], user: alice, shim, ...more }).then(textsOf);
 
 test('a program that holds only migratable resources has no cantmove reason', async (t) => {
   using held = await holding(['ordinary', own('ordinary')], alice);
@@ -49,7 +50,7 @@ const HELD: Readonly<Record<string, readonly [words: string[], reason: string]>>
   'an io_uring': [['ring'], 'io_uring'],
   'a performance counter': [['perf'], 'perf_event'],
   'a userfaultfd': [['faults'], 'userfaultfd'],
-  'a pidfd': [['process'], 'pidfd'],
+  'a pidfd': [['process'], 'it watches another process through a pidfd'],
   'huge pages': [['huge'], 'huge pages'],
   'a POSIX message queue': [['queue', '/plumpos-test'], 'POSIX mqueue /plumpos-test'],
   'an MPTCP socket': [['multipath'], 'MPTCP socket'],
@@ -61,7 +62,8 @@ const HELD: Readonly<Record<string, readonly [words: string[], reason: string]>>
 for (const [name, [argv, reason]] of Object.entries(HELD))
   test(`the cantmove reason for a program with ${name}`, async (t) => {
     using held = await holding(argv);
-    t.deepEqual(await reasonsOf(held.pid), [`${reason} (holders, pid ${held.pid})`]);
+    for (const isDumped of [false, true])
+      t.deepEqual(await reasonsOf(held.pid, { isDumped }), [`${reason} (holders, pid ${held.pid})`]);
   });
 
 test('the cantmove reason for a program with a two-way pipe', async (t) => {

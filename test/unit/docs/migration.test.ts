@@ -26,7 +26,7 @@ test('every claim about what can migrate names an existing test', (t) => {
   const fileOf = testFinder();
   for (const row of MIGRATION.flatMap(({ rows }) => rows)) {
     if (row.test !== undefined) t.not(fileOf(row.test), undefined, `there is no test '${row.test}'`);
-    if (row.moves === 'no') t.not(row.test, undefined, `no test shows that this cannot migrate: ${row.what}`);
+    if (row.obstacle) t.not(row.test, undefined, `no test shows that this cannot migrate: ${row.what}`);
   }
   t.is(fileOf('the cantmove reason for a program with an elephant'), undefined);
 });

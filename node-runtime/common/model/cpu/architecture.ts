@@ -1,4 +1,5 @@
 // The rules that decide which programs can start on a 32-bit member. docs/cpus.md explains them.
+import { obstacle, type Obstacle } from '../obstacles/obstacle.ts';
 
 /** The kind of programs that a member's kernel runs. An amd64 member runs i386 programs too. */
 export const ABIS = ['amd64', 'i386'] as const;
@@ -46,15 +47,12 @@ export function hasCpuLevel(member: Pick<Member, 'cpuFlags'>, level: CpuLevel): 
  * Returns why the program cannot start on the member, or undefined if it can. A 32-bit program goes to a 32-bit member
  * only at the user's request, because it may need a newer CPU or start 64-bit programs. Home always takes its own jobs.
  */
-export function architectureBlocker({ abi, needs, where }: ProgramNeeds, member: Member): string | undefined {
+export function architectureObstacle({ abi, needs, where }: ProgramNeeds, member: Member): Obstacle | undefined {
   if (!is32Bit(member) || member.self) return undefined;
-  if (abi !== 'i386')
-    return `${member.name} is a 32-bit PC, and the program or its interpreter is not a 32-bit one (64-bit or unknown)`;
+  if (abi !== 'i386') return obstacle('not-32-bit', { node: member.name });
   if (needs === undefined)
-    return typeof where === 'object'
-      ? undefined
-      : `${member.name} is a 32-bit PC, which takes jobs only with --on or --needs`;
+    return typeof where === 'object' ? undefined : obstacle('not-requested', { node: member.name });
   return hasCpuLevel(member, needs)
     ? undefined
-    : `the program needs ${needs}, and the CPU of ${member.name} is an ${cpuLevelOf(member)}`;
+    : obstacle('cpu-level', { level: needs, node: member.name, other: cpuLevelOf(member) });
 }

@@ -3,6 +3,7 @@
 // OpenBLAS; npy_cpu_features.c of NumPy.
 import type { CpuModel } from './cpu-model.ts';
 import type { MemberEntry } from '../member/member.ts';
+import { obstacle, type Obstacle } from '../obstacles/obstacle.ts';
 
 type Member = Pick<MemberEntry, 'overlay' | 'name' | 'cpuFlags' | 'cpuModel'>;
 
@@ -24,11 +25,12 @@ const ZEN_FAMILIES: ReadonlySet<number> = new Set([0x17, 0x19]);
 const MAX_FEATURES_SHOWN = 4;
 
 /** The reason why a job with `--same-cpu` cannot run on the member, or undefined if it can. */
-export function sameCpuBlocker(home: Member | undefined, member: Member): string | undefined {
+export function sameCpuObstacle(home: Member | undefined, member: Member): Obstacle | undefined {
   if (home?.overlay === member.overlay) return undefined;
-  if (home === undefined || home.cpuModel.vendor === 'unknown') return '--same-cpu: the CPU of its home is unknown';
+  if (home === undefined || home.cpuModel.vendor === 'unknown')
+    return obstacle('same-cpu', { node: 'its home', difference: 'is unknown' });
   const difference = differenceFrom(home, member);
-  return difference && `--same-cpu: the CPU of ${member.name} ${difference}`;
+  return difference === undefined ? undefined : obstacle('same-cpu', { node: member.name, difference });
 }
 
 function differenceFrom(home: Member, member: Member): string | undefined {

@@ -15,6 +15,7 @@ import type {
 } from './guest.ts';
 import type { HomeMount, JobSpec, JobTraits, JobUser, FileAccess } from './job-spec.ts';
 import type { Finding } from '../cpu/cpu-rules.ts';
+import type { Obstacle } from '../obstacles/obstacle.ts';
 
 /**
  * The operations that a home requests from a host. jobs/host/guests.ts implements them locally, and the RPC client
@@ -30,7 +31,7 @@ export interface HostOps {
   /** @param want replaces the `reserve` call for the job for which this host has kept a lane */
   start(ref: GuestRef, spec: JobSpec, token: string, want?: Reservation): Promise<Started>;
   /** Inspects the guest now and returns the reasons why it cannot migrate; empty if it can. */
-  cantmove(ref: GuestRef): Promise<readonly string[]>;
+  cantmove(ref: GuestRef): Promise<readonly Obstacle[]>;
   /** Returns the traits of the guest's code, which decide the unlike CPUs to which it can move. */
   scan(ref: GuestRef): Promise<readonly Finding[]>;
   /** Tells the guest's guard that the job cannot come home. A held thread then gets its illegal instruction. */

@@ -150,9 +150,6 @@ export const decodeStarted = object({
 });
 export type Started = Decoded<typeof decodeStarted>;
 
-/** Reasons why a guest cannot move. */
-export const decodeReasons = list(text({ max: 512, pattern: NO_CONTROLS }), 256);
-
 const fileText = text({ max: 512, pattern: NO_CONTROLS });
 
 /** What a scan has found in a guest's code. */

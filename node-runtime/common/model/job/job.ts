@@ -1,4 +1,5 @@
 // Jobs and migrations as the local API reports them to the tools.
+import type { Obstacle } from '../obstacles/obstacle.ts';
 
 /** The state of a job, as `plumpos ps` shows it. */
 export type JobState = 'queued' | 'starting' | 'running' | 'stopped' | 'moving' | 'lost' | 'ended';
@@ -98,16 +99,22 @@ export interface HostedView {
   readonly cpuMs: number;
 }
 
-/** Why a job stays where it is. */
-export interface WhyView {
-  /** Reasons that lie in the job itself; empty if it can migrate. */
+/** What keeps a job from all members, or from one. */
+export interface Reasons {
+  /** The texts of the obstacles, each after `cantmove: `. */
   readonly reasons: readonly string[];
+  /** Missing in the answers of 7.0.0-beta.1 and earlier, and for a job that has not started. */
+  readonly obstacles?: readonly Obstacle[];
+}
+
+/** Why a job stays where it is. Its own reasons are empty if it can migrate. */
+export interface WhyView extends Reasons {
   /** For an ordinary process that could be captured: why `plumpos auto` leaves it alone. */
   readonly notAutomatic?: string;
-  /** For an ordinary process that cannot be captured: what would let it migrate. */
+  /** What would let it migrate. */
   readonly advice?: string;
   /** Every other member that answers, and why it could not take the job. */
-  readonly members: readonly { readonly name: string; readonly reasons: readonly string[] }[];
+  readonly members: readonly (Reasons & { readonly name: string })[];
 }
 
 /** How long a step of a move took. */
@@ -152,6 +159,7 @@ export interface Stayed {
   readonly pid?: number;
   readonly command: string;
   readonly reason: string;
+  readonly obstacles?: readonly Obstacle[];
 }
 
 /** The result of expel or bring. */

@@ -13,12 +13,12 @@ import {
   decodeMemberLoad,
   decodePrecopyRecord,
   decodeQuiesceRecord,
-  decodeReasons,
   decodeReservation,
   decodeStarted,
 } from '../job/guest.ts';
 import type { HomeOps, HostOps } from '../job/guest-ops.ts';
 import { decodeJobSpec, decodeJobTraits, tokenText } from '../job/job-spec.ts';
+import { decodeObstacles } from '../obstacles/obstacle.ts';
 
 /** One call: POST /v1/NAME on the overlay, with the arguments as a JSON array. */
 export interface MemberCall {
@@ -36,7 +36,7 @@ const done = { value: nothing };
 export const HOST_CALLS: Readonly<Record<keyof HostOps, MemberCall>> = {
   reserve: { args: tuple(ref, decodeReservation), ...done, ms: 5000 },
   start: { args: tuple(ref, decodeJobSpec, tokenText, optional(decodeReservation)), value: decodeStarted, ms: 30_000 },
-  cantmove: { args: tuple(ref), value: decodeReasons, ms: 30_000 },
+  cantmove: { args: tuple(ref), value: decodeObstacles, ms: 30_000 },
   scan: { args: tuple(ref), value: decodeFindings, ms: 600_000 },
   dropHold: { args: tuple(ref), ...done, ms: 5000 },
   prepare: { args: tuple(ref, decodeJobSpec), ...done, ms: 90_000 },

@@ -1,9 +1,10 @@
 // Coordinates the capture of an ordinary process into a job that has just started at home. See
 // docs/internals/capture.md.
-import { messageOf, PlumpError } from '../../../common/base/errors.ts';
+import { PlumpError } from '../../../common/base/errors.ts';
 import type { Job } from '../../job/core/job.ts';
 import { captureOf, endOf } from '../../job/core/job-state.ts';
 import type { Started } from '../../../common/model/job/guest.ts';
+import { withContext } from '../../../common/model/obstacles/refusal.ts';
 import type { CaptureOps } from './capture-ops.ts';
 import type { Uses } from './home-parts.ts';
 import type { JobHook } from './hooks.ts';
@@ -32,8 +33,7 @@ async function captureInto(home: Deps, job: Job, startProgram: StartProgram): Pr
     home.event('job.captured', `process ${job.deputy.pid} became a job`, { pid: job.deputy.pid, id: job.id });
   } catch (error) {
     await abandon(home, job, captures);
-    const code = error instanceof PlumpError ? error.code : 'PLUMP_SYSTEM';
-    throw new PlumpError(code, `cannot capture process ${job.deputy.pid}: ${messageOf(error)}`, { cause: error });
+    throw withContext(`cannot capture process ${job.deputy.pid}`, error);
   }
 }
 

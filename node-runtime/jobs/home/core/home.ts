@@ -14,6 +14,7 @@ import { endOf, hasEnded, isSettled, isStarting } from '../../job/core/job-state
 import type { GuestRef } from '../../../common/model/job/guest.ts';
 import type { HomeOps } from '../../../common/model/job/guest-ops.ts';
 import type { JobView, MoveProgress, MoveReport, PlaceView, WhyView } from '../../../common/model/job/job.ts';
+import type { Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import { BatchBars } from './batch/batch-bars.ts';
 import { BatchEstimates } from './batch/batch-estimates.ts';
 import { captureHook } from './capture.ts';
@@ -229,7 +230,7 @@ export class Home implements Disposable {
   }
 
   /** The job's resources that prevent a migration. */
-  held(job: Job): Promise<readonly string[]> {
+  held(job: Job): Promise<readonly Obstacle[]> {
     return this.#mover.held(job);
   }
 

@@ -4,11 +4,11 @@ import { PlumpError } from '../../../common/base/errors.ts';
 import type { JobHint } from '../../../common/model/job/job.ts';
 import type { JobMask } from '../../../common/model/job/job-mask.ts';
 import type { NodeView } from '../../../common/model/member/member.ts';
+import { isLock, obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import type { Uses } from './home-parts.ts';
 import { currentRef, type Job } from '../../job/core/job.ts';
 import { checkMask } from './job-mask.ts';
 import { traitsOf } from './job-traits.ts';
-import { LOCKED } from './start/placement.ts';
 import { hasEnded, isSettled } from '../../job/core/job-state.ts';
 
 type Deps = Uses<'self' | 'clock' | 'stop' | 'host' | 'members' | 'table'>;
@@ -17,7 +17,7 @@ export interface JobPolicyChange {
   /** A locked job stays on its current host. */
   readonly locked?: boolean;
   /** A reason why the job can never migrate again. */
-  readonly pin?: string;
+  readonly pin?: Obstacle;
   readonly mask?: JobMask;
   readonly hints?: readonly JobHint[];
 }
@@ -81,10 +81,10 @@ export class JobPolicyUpdater {
   }
 }
 
-function pinnedWith({ pinned, spec }: Job, locked: boolean): readonly string[] {
-  const others = pinned.filter((reason) => reason !== LOCKED);
-  if (locked) return [...others, LOCKED];
-  if (spec.stays && pinned.includes(LOCKED))
+function pinnedWith({ pinned, spec }: Job, locked: boolean): readonly Obstacle[] {
+  const others = pinned.filter((pin) => !isLock(pin));
+  if (locked) return [...others, obstacle('locked')];
+  if (spec.stays && pinned.some(isLock))
     throw new PlumpError(
       'PLUMP_REFUSED',
       'cannot unlock a job that was started to stay at home (nomig, runhome, --home --nomig)',

@@ -1,10 +1,10 @@
 // Converts jobs and queued requests to the form that the local API and `plumpos ps` show.
 import type { JobState, JobView } from '../../../common/model/job/job.ts';
 import { numberText } from '../../../common/model/member/find-node.ts';
+import { isLock } from '../../../common/model/obstacles/obstacle.ts';
 import type { HostLiveness } from './hosts/host-liveness.ts';
 import { type Job, statusOf } from '../../job/core/job.ts';
 import { outcomeOf } from './job-outcome.ts';
-import { LOCKED } from './start/placement.ts';
 import type { HostReports } from './hosts/host-reports.ts';
 import { endOf, hasEnded, isStarting } from '../../job/core/job-state.ts';
 
@@ -35,7 +35,7 @@ export function viewOf(job: Job, self: string, liveness: HostLiveness, lastRepor
     cpuMs: job.usedMs,
     ...(seen?.cpuPercent === undefined ? {} : { cpuPercent: Math.round(seen.cpuPercent) }),
     started: new Date(job.startedAt).toISOString(),
-    ...(job.pinned.includes(LOCKED) ? { locked: true } : {}),
+    ...(job.pinned.some(isLock) ? { locked: true } : {}),
     ...(job.spec.cores === undefined ? {} : { cores: job.spec.cores }),
     ...maskView(job, liveness),
     argv: job.spec.argv,

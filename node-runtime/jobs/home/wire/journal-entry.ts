@@ -1,5 +1,7 @@
 // Converts a job to and from the JSON object that the journal stores. Released agents have written this format, and
 // an agent that policy-rc.d has kept running through an upgrade hands its running jobs to the next release in it.
+import { type Obstacle, textsOf } from '../../../common/model/obstacles/obstacle.ts';
+import { PIN_KINDS } from '../../../common/model/obstacles/job-kinds.ts';
 import type { Job, JobOptions, Losses, StaleCopy } from '../../job/core/job.ts';
 import { moveOf, trialCopy } from '../../job/core/job.ts';
 import {
@@ -12,11 +14,12 @@ import {
   originOf,
 } from '../../job/core/job-state.ts';
 
-type Converted = 'state' | 'options' | 'staleCopies' | 'signals' | 'lastSave' | 'losses' | Unstored;
+type Converted = 'state' | 'options' | 'pinned' | 'staleCopies' | 'signals' | 'lastSave' | 'losses' | Unstored;
 type Unstored = 'movedAtMs' | 'isDeputyGone' | 'trial';
 
 export interface StoredJob extends Omit<Job, Converted>, Omit<Losses, 'reason'> {
   readonly state: 'starting' | 'running' | 'ended';
+  readonly pinned: readonly string[];
   readonly wish: JobOptions;
   readonly owed: readonly StaleCopy[];
   /** Missing in the entries of daa67a7. */
@@ -41,6 +44,7 @@ export function storedJob(job: Job): StoredJob {
     ...same,
     ...counts,
     state: state.name === 'ended' ? 'ended' : isStarting(job) ? 'starting' : 'running',
+    pinned: textsOf(job.pinned),
     wish: options,
     owed: [...staleCopies, ...trialCopy(job)],
     capture: captureOf(job),
@@ -60,12 +64,19 @@ export function jobFromStored(stored: StoredJob): Job {
   return {
     ...same,
     state: stateOf(stored),
+    pinned: stored.pinned.map(storedPin),
     options: wish,
     staleCopies: owed,
     signals,
     ...(saving !== undefined && { lastSave: saving }),
     ...(lostBecause !== undefined && { losses: { reason: lostBecause, ...counts } }),
   };
+}
+
+/** Each kind of pin but one has a fixed text, which is its name in this format. */
+function storedPin(text: string): Obstacle {
+  const kinds = Object.keys(PIN_KINDS) as (keyof typeof PIN_KINDS)[];
+  return { kind: kinds.find((kind) => PIN_KINDS[kind].text === text) ?? 'needs-home', text };
 }
 
 /** The journal does not tell `reserving` from `starting`, so a chosen host counts as the owner. */

@@ -1,4 +1,5 @@
-// Decides from the open resources of a guest's tasks whether CRIU can migrate it, and words the reasons if not.
+// Decides from the open resources of a guest's tasks whether CRIU can migrate it.
+import { distinct, inProcess, obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 
 /** A resource that a task has open or mapped. */
 export interface ResourceTraits {
@@ -26,8 +27,8 @@ export interface TaskTraits {
   readonly userNamespace: string;
   readonly cwd: string;
   readonly held: readonly ResourceTraits[];
-  /** One sentence for each file that CRIU could not reopen, and for each other obstacle. */
-  readonly refused: readonly string[];
+  /** The obstacles that other checks have found. */
+  readonly refused: readonly Obstacle[];
 }
 
 /** The contents of a job's private /dev. */
@@ -42,53 +43,54 @@ const SUPPORTED_SOCKETS = new Set(
  * Returns the reasons why a guest cannot migrate, each naming the resource and the task, or an empty list if it can.
  * @param host the host's user namespace
  */
-export function reasonsToStay(tasks: readonly TaskTraits[], host: string): string[] {
-  const reasons = tasks.flatMap((task) =>
-    taskReasons(task, host).map((reason) => `${reason} (${task.name}, pid ${task.pid})`),
-  );
-  return [...new Set(reasons)];
+export function obstaclesOfTasks(tasks: readonly TaskTraits[], host: string): Obstacle[] {
+  return distinct(tasks.flatMap((task) => taskObstacles(task, host).map((one) => inProcess(one, task.name, task.pid))));
 }
 
-function taskReasons(task: TaskTraits, host: string): string[] {
+function taskObstacles(task: TaskTraits, host: string): Obstacle[] {
+  // The paths of a container mean nothing outside it, so its other obstacles would be false.
+  if (!['', host].includes(task.userNamespace)) return [obstacle('user-namespace')];
   return [
-    ...(task.tracer === undefined ? [] : [`ptrace: ${task.tracer} traces it`]),
-    ...(['', host].includes(task.userNamespace) ? [] : ['nested user namespace']),
-    ...(task.cwd.endsWith(' (deleted)') ? [`its directory ${withoutDeletedSuffix(task.cwd)} was deleted`] : []),
-    ...new Set(task.held.flatMap(resourceReason)),
+    ...(task.tracer === undefined ? [] : [obstacle('traced', { program: task.tracer })]),
+    ...(task.cwd.endsWith(' (deleted)')
+      ? [obstacle('deleted-directory', { path: withoutDeletedSuffix(task.cwd) })]
+      : []),
+    ...task.held.flatMap(resourceObstacle),
     ...task.held.flatMap(({ target, hasLocalLock }) =>
-      hasLocalLock === true ? [`its flock on ${target} would not hold on another member`] : [],
+      hasLocalLock === true ? [obstacle('directory-lock', { path: target })] : [],
     ),
-    ...walReasons(task.held.map(({ target }) => target)),
+    ...walObstacles(task.held.map(({ target }) => target)),
     ...task.refused,
   ];
 }
 
 /** Names the SQLite databases in WAL mode among a task's open files, other than those in the job's own memory. */
-export function walReasons(files: readonly string[]): string[] {
+export function walObstacles(files: readonly string[]): Obstacle[] {
   const indexed = files.flatMap((file) =>
     file.endsWith('-shm') && !file.startsWith('/dev/') ? file.slice(0, -4) : [],
   );
   const databases = [...new Set(indexed)].filter((database) => files.includes(`${database}-wal`));
-  return databases.map((file) => `the SQLite database ${file} is open in WAL mode`);
+  return databases.map((file) => obstacle('wal-database', { path: file }));
 }
 
-function resourceReason({ target, modes, protocol, elsewhere, peer }: ResourceTraits): string[] {
+function resourceObstacle({ target, modes, protocol, elsewhere, peer }: ResourceTraits): Obstacle[] {
   // CRIU would restore it as read-only.
-  if (target.startsWith('pipe:') && modes === 'rw') return ['an unnamed pipe that is open in both directions'];
-  if (peer !== undefined) return [`unix socket connected to ${peer || 'a program'} outside the job`];
-  if (protocol !== undefined) return SUPPORTED_SOCKETS.has(protocol) ? [] : [`${protocol} socket`];
-  if (target.startsWith('anon_inode:')) return kindReason(target.slice('anon_inode:'.length).replace(/^\[|\]$/g, ''));
+  if (target.startsWith('pipe:') && modes === 'rw') return [obstacle('two-way-pipe')];
+  if (peer !== undefined) return [obstacle('outside-socket', { path: peer || 'a program' })];
+  if (protocol !== undefined) return SUPPORTED_SOCKETS.has(protocol) ? [] : [obstacle('socket-protocol', { protocol })];
+  if (target.startsWith('anon_inode:')) return kindObstacle(target.slice('anon_inode:'.length).replace(/^\[|\]$/g, ''));
   const path = withoutDeletedSuffix(target);
-  if (path === '/secretmem') return ['secret memory (memfd_secret)'];
-  if (path === '/anon_hugepage') return ['huge pages'];
+  if (path === '/secretmem') return [obstacle('secret-memory')];
+  if (path === '/anon_hugepage') return [obstacle('huge-pages')];
   if (elsewhere === 'mqueue' || path.startsWith('/dev/mqueue/'))
-    return [`POSIX mqueue ${path.replace('/dev/mqueue', '')}`];
-  if (path.startsWith('/dev/') && !PRIVATE_DEVICES.test(path)) return [`device ${path}`];
-  return elsewhere === 'outside' ? [`${path} was opened outside the job`] : [];
+    return [obstacle('message-queue', { name: path.replace('/dev/mqueue', '') })];
+  if (path.startsWith('/dev/') && !PRIVATE_DEVICES.test(path)) return [obstacle('device', { path })];
+  return elsewhere === 'outside' ? [obstacle('outside-file', { path })] : [];
 }
 
-function kindReason(kind: string): string[] {
-  return SUPPORTED_INODE_KINDS.has(kind) ? [] : [kind];
+function kindObstacle(kind: string): Obstacle[] {
+  if (SUPPORTED_INODE_KINDS.has(kind)) return [];
+  return [kind === 'pidfd' ? obstacle('pidfd') : obstacle('kernel-object', { name: kind })];
 }
 
 function withoutDeletedSuffix(path: string): string {

@@ -3,6 +3,7 @@ import { hostReserveMB } from '../../../common/model/member/memory-reserve.ts';
 import { missingFeatures } from '../../../common/model/cpu/cpu-compatibility.ts';
 import type { Reservation } from '../../../common/model/job/guest.ts';
 import type { JobSpec } from '../../../common/model/job/job-spec.ts';
+import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import { mayBeRealTime } from '../../job/core/job-limits.ts';
 
 /** The facts about the host that decide a reservation. */
@@ -20,11 +21,11 @@ const CRIU_BYTES = 12 * 2 ** 20;
  * Returns the reason to refuse a reservation, or undefined to accept it. A reservation of 0 bytes always fits.
  * @param promised bytes that are reserved for other guests and not used yet
  */
-export function refusal(reservation: Reservation, promised: number, host: HostState): string | undefined {
+export function refusal(reservation: Reservation, promised: number, host: HostState): Obstacle | undefined {
   const missing = missingFeatures(reservation.cpuFlags, host.cpuFlags);
-  if (missing.length > 0) return `its CPU lacks ${missing.slice(0, 5).join(', ')}`;
+  if (missing.length > 0) return obstacle('target-cpu', { features: missing.slice(0, 5).join(', ') });
   return memoryShortage(
-    'not enough memory',
+    'target-memory',
     reservation.memoryBytes + reservation.imageBytes,
     host.availableBytes - promised - hostReserveMB(host.totalBytes / 2 ** 20) * 2 ** 20,
   );
@@ -35,14 +36,13 @@ export function refusal(reservation: Reservation, promised: number, host: HostSt
  * target, but the images of System V shared memory and /dev/shm are first written on the source. A nearly full host can
  * therefore still migrate a guest that has little of those.
  */
-export function imagesDoNotFit(sharedBytes: number, promised: number, availableBytes: number): string | undefined {
-  const what = 'not enough memory on its own host for its images';
-  return memoryShortage(what, sharedBytes + CRIU_BYTES, availableBytes - promised);
+export function imagesDoNotFit(sharedBytes: number, promised: number, availableBytes: number): Obstacle | undefined {
+  return memoryShortage('source-memory', sharedBytes + CRIU_BYTES, availableBytes - promised);
 }
 
-function memoryShortage(what: string, wanted: number, free: number): string | undefined {
+function memoryShortage(kind: 'source-memory' | 'target-memory', wanted: number, free: number): Obstacle | undefined {
   const mb = (bytes: number) => Math.max(0, Math.round(bytes / 2 ** 20));
-  return wanted > Math.max(0, free) ? `${what}: ${mb(wanted)} MB are wanted, ${mb(free)} MB are free` : undefined;
+  return wanted > Math.max(0, free) ? obstacle(kind, { wanted: mb(wanted), free: mb(free) }) : undefined;
 }
 
 /**

@@ -2,10 +2,10 @@
 import type { GuestHook } from '../guest-hook.ts';
 import { tasksOf } from '../tasks/guest-tasks.ts';
 import { readLastExecs, writeLastExecs } from './last-execs.ts';
-import { mfsLockBlockers } from './mfs-blockers.ts';
+import { mfsLockObstacles } from './mfs-obstacles.ts';
 
 export const MFS_HOOK: GuestHook = {
   beforeDump: (guest) => (dump) => ({ ...dump, execs: readLastExecs(guest, tasksOf(guest)) }),
-  blockers: mfsLockBlockers,
+  obstacles: mfsLockObstacles,
   beforeRestore: writeLastExecs,
 };

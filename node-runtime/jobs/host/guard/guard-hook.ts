@@ -1,7 +1,8 @@
 // Starts and ends a guest's guard around its launch, dump and restore, and adapts the guest to the target's CPU.
-import { PlumpError } from '../../../common/base/errors.ts';
 import type { ImageTarget } from '../../../common/model/job/guest.ts';
 import type { TaskStatus } from '../../../common/model/job/task.ts';
+import { Refusal } from '../../../common/model/obstacles/refusal.ts';
+import { obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import type { Guest } from '../guest.ts';
 import type { CompleteDump, GuestHook } from '../guest-hook.ts';
 import { tasksOf, untilStopped } from '../tasks/guest-tasks.ts';
@@ -32,7 +33,7 @@ async function adaptIfAsked(guest: Guest, to: ImageTarget): Promise<CompleteDump
 /** Returns whether there is no refusal. @throws PlumpError PLUMP_REFUSED if a migration has one */
 function checkAdapted(to: ImageTarget, refusal: string | undefined): boolean {
   if (refusal === undefined || to.checkpoint !== undefined) return refusal === undefined;
-  throw new PlumpError('PLUMP_REFUSED', `cantmove: it cannot be adapted to the target's CPU: ${refusal}`);
+  throw new Refusal([obstacle('not-adapted', { cause: refusal })]);
 }
 
 /** The previous agent may have started the guard already. */

@@ -1,5 +1,5 @@
-// Inspects the running tasks of a guest for resources that CRIU cannot dump or restore (`plumpos cantmove`).
-import { type ResourceTraits, reasonsToStay, type TaskTraits } from '../core/eligibility.ts';
+// Inspects the tasks of a guest for obstacles. `ps --why`, every migration and checkpoint, and the dump all ask here.
+import { type ResourceTraits, obstaclesOfTasks, type TaskTraits } from '../core/eligibility.ts';
 import type { JobUser } from '../../../common/model/job/job-spec.ts';
 import { type OpenResource, readOpenResources } from '../linux/open-resources.ts';
 import {
@@ -9,15 +9,15 @@ import {
   readWorkingDirectory,
 } from '../../../system/linux/process/task-facts.ts';
 import type { TaskStatus } from '../../../common/model/job/task.ts';
+import { displayable, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import { outsidePeers } from '../linux/unix-peers.ts';
 import { findBatchCalls, findWalks } from '../linux/unfinished-work.ts';
 import type { Guest } from '../guest.ts';
 import { mapTasks } from '../tasks/map-tasks.ts';
-import { mfsBlockers, mfsLockBlockers } from '../files/mfs-blockers.ts';
+import { mfsObstacles } from '../files/mfs-obstacles.ts';
 import { type Holder, refusals } from './refused-files.ts';
-import { resetBlockers } from './reset-hook.ts';
-import { displayable } from '../tasks/displayable.ts';
 import { guardOf } from '../guard/guard-state.ts';
+import { GUEST_HOOKS } from '../hooks.ts';
 
 /** The tasks of a job and the environment in which they run. */
 export interface JobTasks {
@@ -30,24 +30,28 @@ export interface JobTasks {
   readonly shim?: string;
   /** The PID of the job's guard, which steps aside for CRIU. */
   readonly guard?: number | undefined;
+  /**
+   * CRIU has dumped the tasks, so no system call is under way. The two checks that start a program are left out of the
+   * pause: the dump itself fails on an outside socket, and the restore on a file that cannot be opened.
+   */
+  readonly isDumped?: boolean;
 }
 
-const MAX_REASONS = 256;
-
 /** Returns the reasons why this guest cannot migrate now, or an empty list if it can. */
-export async function cantMove(guest: Guest): Promise<string[]> {
+export async function cantMove(guest: Guest, { isDumped = false } = {}): Promise<Obstacle[]> {
   const { names, address, spec } = guest;
-  const reasons = await findMigrationBlockers({
+  const ofTasks = await findMigrationObstacles({
     pids: guest.cgroup.pids(),
     user: spec.user,
     guard: guardOf(guest)?.pid,
+    isDumped,
     ...(address === undefined ? {} : { namespaceFile: names.namespace }),
   });
-  return [...mfsLockBlockers(guest), ...resetBlockers(guest), ...reasons].slice(0, MAX_REASONS).map(displayable);
+  return displayable([...GUEST_HOOKS.flatMap((hook) => hook.obstacles?.(guest) ?? []), ...ofTasks]);
 }
 
-/** Lists what CRIU could not dump or restore. The tasks keep running while they are inspected. */
-export async function findMigrationBlockers(tasks: JobTasks): Promise<string[]> {
+/** Lists what CRIU could not dump or restore. It does not stop the tasks. */
+export async function findMigrationObstacles(tasks: JobTasks): Promise<Obstacle[]> {
   const found = await mapTasks(tasks.pids, async (pid) => {
     const read = readTask(pid);
     if (read === undefined) return [];
@@ -55,13 +59,15 @@ export async function findMigrationBlockers(tasks: JobTasks): Promise<string[]> 
     return [{ task, pid, resources: await readOpenResources(pid) }];
   });
   const holders = found.flat();
-  const peers = await peersOutside(holders, tasks.namespaceFile);
-  const refused = await refusals(holders, tasks);
+  const running = tasks.isDumped === true ? [] : holders;
+  const peers = await peersOutside(running, tasks.namespaceFile);
+  const refused = await refusals(running, tasks);
   const traits = await mapTasks(holders, async ({ task, pid, resources }) => {
-    const others = [...mfsBlockers({ pid, resources }), ...(await findWalks(pid)), ...(await findBatchCalls(pid))];
+    const calls = tasks.isDumped === true ? [] : await findBatchCalls(pid);
+    const others = [...mfsObstacles({ pid, resources }), ...(await findWalks(pid)), ...calls];
     return traitsOf(task, withPeers(resources, peers), [...(refused.get(pid) ?? []), ...others]);
   });
-  return reasonsToStay(traits, readNamespaces('self').user);
+  return obstaclesOfTasks(traits, readNamespaces('self').user);
 }
 
 /**
@@ -96,7 +102,7 @@ function withPeers(resources: readonly OpenResource[], peers: ReadonlyMap<string
   });
 }
 
-function traitsOf(task: TaskStatus, held: readonly ResourceTraits[], refused: readonly string[]): TaskTraits {
+function traitsOf(task: TaskStatus, held: readonly ResourceTraits[], refused: readonly Obstacle[]): TaskTraits {
   const { hostPid, pid, name } = task;
   const tracer = task.tracer === 0 ? undefined : (readTask(task.tracer)?.name ?? 'a program');
   return {

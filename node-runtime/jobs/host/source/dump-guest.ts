@@ -15,8 +15,6 @@ import { keepWipeOnFork } from '../../../system/criu/keep-wipe-on-fork.ts';
 import { mountImageTmpfs, removeMounts } from '../linux/guest-dev.ts';
 import { hugeZeroPages } from '../linux/page-flags.ts';
 import { nameSharedFiles } from '../linux/shared-files.ts';
-import { findWalks } from '../linux/unfinished-work.ts';
-import { displayable } from '../tasks/displayable.ts';
 import { baseAfterDump } from './checkpoint-base.ts';
 import { dumpCommand, type DumpRun, runDump, streamedFile } from './dump-memory.ts';
 import { flushGuest } from '../files/flush-guest.ts';
@@ -24,13 +22,15 @@ import type { Guest } from '../guest.ts';
 import type { CompleteDump } from '../guest-hook.ts';
 import { GUEST_HOOKS } from '../hooks.ts';
 import { listHeld } from '../linux/held-files.ts';
-import { mapTasks } from '../tasks/map-tasks.ts';
 import { releaseTasks } from './release-tasks.ts';
 import { withMovedPages } from './precopy-layout.ts';
 import { relocateGhosts } from './relocate-ghosts.ts';
 import { insideStopped, isStopped, tasksOf, untilStopped } from '../tasks/guest-tasks.ts';
 import { pollUntil } from '../../../common/base/poll-until.ts';
 import type { TaskStatus } from '../../../common/model/job/task.ts';
+import type { Obstacle } from '../../../common/model/obstacles/obstacle.ts';
+import { Refusal } from '../../../common/model/obstacles/refusal.ts';
+import { cantMove } from './cant-move.ts';
 
 /** Space for copies of deleted open files and CRIU's metadata, on top of the guest's memory, which bounds the rest. */
 const EXTRA_IMAGE_BYTES = 256 * 2 ** 20;
@@ -42,14 +42,14 @@ export interface DumpOptions {
   readonly to: ImageTarget;
   readonly send: SendImages;
   /** Returns a reason if this host lacks memory for the images. Writing them would make the OOM killer kill the job. */
-  imageMemoryShortage(): string | undefined;
+  imageMemoryShortage(): Obstacle | undefined;
 }
 
 /** The `dump` step: checkpoints the job, streams its memory to the target and leaves its tasks stopped. */
 export async function dumpGuest(guest: Guest, options: DumpOptions): Promise<DumpRecord> {
   if (guest.record.state === 'dumped' && guest.record.dump) return guest.record.dump;
   const shortage = options.imageMemoryShortage();
-  if (shortage !== undefined) throw new PlumpError('PLUMP_REFUSED', shortage);
+  if (shortage !== undefined) throw new Refusal([shortage]);
   const { paths } = guest;
   guest.life.beginDump();
   removeMounts([paths.images]);
@@ -80,10 +80,9 @@ async function beforeDump(guest: Guest, to: ImageTarget): Promise<CompleteDump[]
 }
 
 async function completeImages(guest: Guest, memoryBytes: number, completions: CompleteDump[]): Promise<DumpRecord> {
-  // The job has run since `cantMove` looked at it.
-  const [walk] = (await mapTasks(guest.cgroup.pids(), findWalks)).flat();
-  const blocker = walk ?? GUEST_HOOKS.flatMap((hook) => hook.blockers?.(guest) ?? [])[0];
-  if (blocker !== undefined) throw new PlumpError('PLUMP_REFUSED', `cantmove: ${displayable(blocker)}`);
+  // The job has run since home asked for its obstacles.
+  const obstacles = await cantMove(guest, { isDumped: true });
+  if (obstacles.length > 0) throw new Refusal(obstacles);
   await relocateGhosts(guest);
   await keepWipeOnFork(guest.paths.images, tasksOf(guest));
   let dump = await recordOf(guest, memoryBytes);

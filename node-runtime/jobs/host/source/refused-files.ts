@@ -1,5 +1,6 @@
 // Checks, with the rights of the job's user, that the files which a job holds can be opened again.
 import { GHOST_LIMIT_MB, type JobUser } from '../../../common/model/job/job-spec.ts';
+import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import {
   type AccessContext,
   checkFileAccess,
@@ -24,7 +25,7 @@ interface TaskFile {
   readonly link: string;
 }
 
-type Refused<T> = T & { readonly reason: string };
+type Refused<T> = T & { readonly reason: Obstacle };
 
 /** A file that is renamed back and forth can pass for missing in one check, but hardly in all of them. */
 const CONFIRMATIONS = 8;
@@ -57,7 +58,7 @@ export async function openedByRoot(pids: readonly number[], user: JobUser, shim?
 export async function refusals(
   holders: readonly Holder[],
   { user, shim }: { readonly user: JobUser; readonly shim?: string },
-): Promise<ReadonlyMap<number, readonly string[]>> {
+): Promise<ReadonlyMap<number, readonly Obstacle[]>> {
   const root = holders[0]?.pid;
   // Root's jobs always stay at home, where root can open everything.
   if (root === undefined || user.uid === 0) return new Map();
@@ -69,7 +70,7 @@ export async function refusals(
   );
   for (let round = 0; round < CONFIRMATIONS && refused.length > 0; round++) refused = await confirm(place, refused);
   const byTask = Map.groupBy(refused, ({ pid }) => pid);
-  return new Map([...byTask].map(([pid, files]) => [pid, [...new Set(files.map(({ reason }) => reason))]]));
+  return new Map([...byTask].map(([pid, files]) => [pid, files.map(({ reason }) => reason)]));
 }
 
 function isFile({ target, fd }: OpenResource): boolean {
@@ -85,7 +86,7 @@ async function check<T extends TaskFile>(place: AccessContext, files: readonly T
   );
   return groups.flatMap((group, index) =>
     group.flatMap((file) => {
-      const reason = reasonText(file.resource.target, answers[index] ?? {});
+      const reason = obstacleOf(file.resource.target, answers[index] ?? {});
       return reason === undefined ? [] : [{ ...file, reason }];
     }),
   );
@@ -112,11 +113,11 @@ function keyOf({ path, modes }: WantedFile): string {
   return `${modes}:${path}`;
 }
 
-function reasonText(target: string, { error, bytes, names = 0 }: FileAnswer): string | undefined {
-  if (names > 0) return `${target.replace(DELETED, '')} was deleted, but the file has another name`;
-  if (bytes !== undefined && bytes > GHOST_LIMIT_MB * 2 ** 20)
-    return `${target.replace(DELETED, '')} was deleted and holds more than ${GHOST_LIMIT_MB} MB`;
+function obstacleOf(target: string, { error, bytes, names = 0 }: FileAnswer): Obstacle | undefined {
+  const path = target.replace(DELETED, '');
+  if (names > 0) return obstacle('deleted-link', { path });
+  if (bytes !== undefined && bytes > GHOST_LIMIT_MB * 2 ** 20) return obstacle('deleted-large', { path });
   if (error === undefined) return undefined;
-  if (error === 'ENOENT') return `${target} no longer exists`;
-  return `${target} could not be opened again by its user${error === 'EACCES' ? '' : ` (${error})`}`;
+  if (error === 'ENOENT') return obstacle('missing-file', { path });
+  return error === 'EACCES' ? obstacle('denied-file', { path }) : obstacle('failing-file', { path, error });
 }

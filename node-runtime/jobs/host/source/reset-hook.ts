@@ -1,5 +1,6 @@
 // Keeps a job where it is while one of its connections has been reset and it has not noticed yet.
 import { dlopen } from 'node:ffi';
+import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import { withDuplicate } from '../../../system/linux/process/borrowed-descriptors.ts';
 import {
   AF_UNIX,
@@ -19,11 +20,11 @@ const CONNECTION_TYPES = new Set([SOCK_STREAM, SOCK_SEQPACKET]);
 
 const { functions: libc } = dlopen(null, { poll: { arguments: ['pointer', 'u64', 'i32'], return: 'i32' } });
 
-export const RESET_HOOK: GuestHook = { blockers: resetBlockers };
+export const RESET_HOOK: GuestHook = { obstacles: resetObstacles };
 
 /** CRIU drops a socket's pending error, so the program would take an aborted transfer for a complete one. */
-export function resetBlockers({ cgroup }: Guest): string[] {
-  return cgroup.pids().some(holdsReset) ? ['a connection has been reset, and the program has not read that yet'] : [];
+function resetObstacles({ cgroup }: Guest): Obstacle[] {
+  return cgroup.pids().some(holdsReset) ? [obstacle('unread-reset')] : [];
 }
 
 function holdsReset(pid: number): boolean {

@@ -9,6 +9,7 @@ import type { Cores, JobSpec, JobTraits } from '../../../common/model/job/job-sp
 import { endOf, type JobState, type Move } from './job-state.ts';
 import type { JobUsage } from './job-usage.ts';
 import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
+import type { Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 
 /** The exit status of `plumpos run` when PlumpOS itself fails or loses the job, as in env(1) and timeout(1). */
 export const FAILURE_STATUS = 125;
@@ -146,7 +147,7 @@ export interface Job extends JobProgress {
   /** The mask and the hints can change while the job runs. */
   options: JobOptions;
   /** The reasons why the job cannot migrate, such as a lock or `--net host`. Empty if it can. */
-  pinned: readonly string[];
+  pinned: readonly Obstacle[];
   /** The kinds of CPU (`cpuKind`) on which its guard has held it. It does not go to them again. */
   barredCpus?: readonly CpuBar[];
   /** The kinds of CPU that its code ruled out at the last scan. The balancer avoids them until this wall-clock time. */

@@ -1,4 +1,5 @@
 // Decides which ordinary processes the balancer may capture, and where one would run faster.
+import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import { BALANCE } from '../../balance/core/settings.ts';
 import { betterOff, type CpuDemand, lastSlowness } from '../../balance/core/load/slowness.ts';
 import { type DescriptorPlan, outsiderOf } from './descriptors.ts';
@@ -44,12 +45,12 @@ export function autoExclusion(traits: ProgramTraits): string | undefined {
 }
 
 /** Returns the reason why the balancer leaves a process with these descriptors alone, or undefined. */
-export function descriptorDoubt({ forwarded }: DescriptorPlan, around: Surroundings): string | undefined {
+export function descriptorDoubt({ forwarded }: DescriptorPlan, around: Surroundings): Obstacle | undefined {
   for (const { descriptor, as } of forwarded) {
     const outsider = outsiderOf(descriptor, around);
     const isSeekable = as === 'pipe' && descriptor.kind === 'file' && (descriptor.flags & OPEN.append) === 0;
     if (isSeekable && outsider?.relation === 'ancestor')
-      return `it could no longer seek in ${descriptor.target}, which process ${outsider.pid} may write too`;
+      return obstacle('shared-output', { path: descriptor.target, pid: outsider.pid });
   }
   return undefined;
 }

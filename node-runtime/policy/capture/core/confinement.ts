@@ -1,4 +1,5 @@
 // Decides whether a process has privileges or restrictions that a job would not have.
+import { distinct, obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 
 /** The security attributes of a process. */
 export interface Confinement {
@@ -31,28 +32,28 @@ export function maskOf(text: string, name: string): bigint {
  * Returns the reasons why a job of `uid` must not get this process's memory, or would free it of a restriction.
  * @param copier the pid of the program that has frozen the process, if it is frozen
  */
-export function confinementReasons(process: Confinement, uid: number, copier?: number): string[] {
+export function confinementObstacles(process: Confinement, uid: number, copier?: number): Obstacle[] {
   const { threads, procOwner, ownNamespaces, isChrooted, label } = process;
-  if (uid === 0) return ["root's programs stay at home"];
-  const reasons = threads.flatMap((status) => threadReasons(status, uid, copier));
-  if (reasons.length === 0 && procOwner !== uid) reasons.push('it is not dumpable');
-  if (ownNamespaces.length > 0) reasons.push(`it has namespaces of its own (${ownNamespaces.join(', ')})`);
-  else if (isChrooted) reasons.push('it runs in a chroot');
-  if (!UNCONFINED.test(label)) reasons.push(`it is confined by a security module (${label})`);
-  return [...new Set(reasons)];
+  if (uid === 0) return [obstacle('root')];
+  const reasons = threads.flatMap((status) => threadObstacles(status, uid, copier));
+  if (reasons.length === 0 && procOwner !== uid) reasons.push(obstacle('undumpable'));
+  if (ownNamespaces.length > 0) reasons.push(obstacle('namespaces', { types: ownNamespaces.join(', ') }));
+  else if (isChrooted) reasons.push(obstacle('chroot'));
+  if (!UNCONFINED.test(label)) reasons.push(obstacle('security-module', { label }));
+  return distinct(reasons);
 }
 
-function threadReasons(status: string, uid: number, copier: number | undefined): string[] {
+function threadObstacles(status: string, uid: number, copier: number | undefined): Obstacle[] {
   const ids = (name: string) => fieldOf(status, name).split('\t').map(Number);
   const isSet = (name: string) => !['', '0'].includes(fieldOf(status, name));
   const capabilities = maskOf(status, 'CapPrm') & ~HARMLESS_CAPABILITIES;
   const tracer = Number(fieldOf(status, 'TracerPid'));
-  if (ids('Uid').some((id) => id !== uid)) return ['it runs set-user-ID'];
-  if (new Set(ids('Gid')).size > 1) return ['it runs set-group-ID'];
-  if (capabilities !== 0n) return ['it has capabilities'];
-  if (tracer !== 0 && tracer !== copier) return [`ptrace: process ${tracer} traces it`];
-  if (isSet('Seccomp')) return ['it is confined by seccomp'];
+  if (ids('Uid').some((id) => id !== uid)) return [obstacle('set-user-id')];
+  if (new Set(ids('Gid')).size > 1) return [obstacle('set-group-id')];
+  if (capabilities !== 0n) return [obstacle('capabilities')];
+  if (tracer !== 0 && tracer !== copier) return [obstacle('traced', { program: `process ${tracer}` })];
+  if (isSet('Seccomp')) return [obstacle('seccomp')];
   // Landlock is invisible in /proc, but an unprivileged process can use it only with no_new_privs.
-  if (isSet('NoNewPrivs')) return ['it may be confined by Landlock (no_new_privs is set)'];
-  return fieldOf(status, 'x86_Thread_features').includes('shstk') ? ['it uses a shadow stack'] : [];
+  if (isSet('NoNewPrivs')) return [obstacle('no-new-privs')];
+  return fieldOf(status, 'x86_Thread_features').includes('shstk') ? [obstacle('shadow-stack')] : [];
 }

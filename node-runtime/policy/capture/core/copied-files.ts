@@ -2,6 +2,7 @@
 import path from 'node:path';
 import { GHOST_LIMIT_MB } from '../../../common/model/job/job-spec.ts';
 import type { Mapping } from '../../../common/model/job/mapping.ts';
+import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import { accessMode, DELETED, type Descriptor, MEMORY_FILE, OPEN, writesThrough } from './process.ts';
 
 export interface CopiedFile {
@@ -85,21 +86,20 @@ export function keyOf({ device, inode }: CopiedFile): string {
 }
 
 /** @param outsider a process outside the tree that would notice the copy */
-export function copyReason(file: CopiedFile, outsider: number | undefined): string | undefined {
+export function copyObstacle(file: CopiedFile, outsider: number | undefined): Obstacle | undefined {
   const name = file.name.replace(DELETED, '');
   const hasOtherName = file.links > Number(file.path !== undefined);
-  if (!isReadable(file)) return `${name} was deleted, and its user cannot read it`;
+  if (!isReadable(file)) return obstacle('deleted-unreadable', { path: name });
   if (MEMORY_FILE.test(file.name)) {
-    if (outsider !== undefined) return `shared memory (${name}) with process ${outsider}`;
-    return hasOtherName ? `shared memory (${name}) that other processes can open by its name` : undefined;
+    if (outsider !== undefined) return obstacle('outside-memory', { name, pid: outsider });
+    return hasOtherName ? obstacle('named-memory', { name }) : undefined;
   }
-  if (outsider !== undefined) return `${name} was deleted, and process ${outsider} uses it too`;
-  if (hasOtherName) return `${name} was deleted, but the file has another name`;
-  if (file.descriptors.some(awaitsName)) return `${name} is a file from O_TMPFILE, which may be about to get its name`;
-  if (isWritten(file) && (file.mode & OWNER_ACCESS) !== OWNER_ACCESS)
-    return `${name} could not be opened again by its user`;
+  if (outsider !== undefined) return obstacle('deleted-shared', { path: name, pid: outsider });
+  if (hasOtherName) return obstacle('deleted-link', { path: name });
+  if (file.descriptors.some(awaitsName)) return obstacle('unnamed-file', { path: name });
+  if (isWritten(file) && (file.mode & OWNER_ACCESS) !== OWNER_ACCESS) return obstacle('denied-file', { path: name });
   // homefs shows no holes in a file that can be written through a mapping, so a migration sends all of it.
   const isTooLarge = (isWritten(file) ? file.size : file.bytes) > GHOST_LIMIT_MB * 2 ** 20;
-  if (isTooLarge) return `${name} was deleted and holds more than ${GHOST_LIMIT_MB} MB`;
-  return losesHoles(file) ? `${name} was deleted and has holes, which a job could not find` : undefined;
+  if (isTooLarge) return obstacle('deleted-large', { path: name });
+  return losesHoles(file) ? obstacle('deleted-sparse', { path: name }) : undefined;
 }

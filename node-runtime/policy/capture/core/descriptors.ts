@@ -1,13 +1,22 @@
 // Decides what each descriptor of a captured process becomes in the job.
-import { walkReason } from '../../../jobs/job/core/directory-walk.ts';
+import { walkObstacle } from '../../../jobs/job/core/directory-walk.ts';
 import { MAX_EXTRAS } from '../../../common/model/job/job-spec.ts';
+import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import { directoryOf } from './copied-files.ts';
 import { type PlacedFile, placeFiles } from './file-steps.ts';
-import { kernelObjectReason } from './kernel-objects.ts';
+import { kernelObjectObstacle } from './kernel-objects.ts';
 import { isLease, type Lock, locksOf } from './locks.ts';
 import { accessMode, type Descriptor, descriptorsOf, objectOf, OPEN, type ProcessTree } from './process.ts';
 import { peerOf, socketFate } from './sockets.ts';
-import { copiedFileOf, fileReason, JOB_DEVICES, type Outsider, pathReason, type Surroundings } from './surroundings.ts';
+import {
+  copiedFileOf,
+  deviceObstacle,
+  fileObstacle,
+  JOB_DEVICES,
+  type Outsider,
+  pathObstacle,
+  type Surroundings,
+} from './surroundings.ts';
 
 /** A descriptor of the first process that stays with the deputy. The job's own of that number leads to it. */
 export interface Forwarded {
@@ -23,7 +32,7 @@ export interface DescriptorPlan {
   readonly forwarded: readonly Forwarded[];
   readonly origins: ReadonlyMap<Descriptor, Origin>;
   /** The descriptors that cannot be made, each with the reason. */
-  readonly refused: ReadonlyMap<Descriptor, string>;
+  readonly refused: ReadonlyMap<Descriptor, Obstacle>;
   readonly files: readonly PlacedFile[];
   readonly directories: Surroundings['directories'];
   /** The other end of each socket of a pair, unless that is closed. */
@@ -43,12 +52,12 @@ export function planDescriptors(tree: ProcessTree, around: Surroundings): Descri
     if (as !== undefined) forwarded.push({ descriptor, as });
   }
   const origins = new Map<Descriptor, Origin>();
-  const refused = new Map<Descriptor, string>();
+  const refused = new Map<Descriptor, Obstacle>();
   const locks: Lock[] = [];
   for (const descriptor of descriptorsOf(tree)) {
     const through = forwardedTwin(descriptor, forwarded);
     const reason =
-      lockReason(descriptor, through, tree, around) ??
+      lockObstacle(descriptor, through, tree, around) ??
       (through === undefined ? reasonOf(descriptor, tree, around) : undefined);
     if (reason !== undefined) refused.set(descriptor, reason);
     else
@@ -73,7 +82,7 @@ export function planDescriptors(tree: ProcessTree, around: Surroundings): Descri
 
 function isCopied(descriptor: Descriptor, around: Surroundings): boolean {
   const file = copiedFileOf(descriptor, around);
-  return file !== undefined && fileReason(file, around) === undefined;
+  return file !== undefined && fileObstacle(file, around) === undefined;
 }
 
 /** Returns undefined if the copy makes its own descriptor, or if that is refused. */
@@ -129,7 +138,7 @@ function isUsedUp(descriptor: Descriptor): boolean {
 
 function canReopen(descriptor: Descriptor, tree: ProcessTree, around: Surroundings): boolean {
   const isFree = isInUseOutside(descriptor, around) !== true || isUsedUp(descriptor);
-  return descriptor.kind === 'file' && isFree && pathReason(descriptor.target, tree, around) === undefined;
+  return descriptor.kind === 'file' && isFree && pathObstacle(descriptor.target, tree, around) === undefined;
 }
 
 /** Whether the tree both reads and writes this unnamed pipe. */
@@ -164,30 +173,27 @@ function forwardedTwin(descriptor: Descriptor, forwarded: readonly Forwarded[]):
  * A lock on a description that the caller has passed on stays with the deputy, as under `plumpos run`. The copies take over
  * all others.
  */
-function lockReason(
+function lockObstacle(
   descriptor: Descriptor,
   through: Forwarded | undefined,
   tree: ProcessTree,
   around: Surroundings,
-): string | undefined {
+): Obstacle | undefined {
   const { kind, target } = descriptor;
   const locks = locksOf(descriptor);
   if (locks.length === 0) return undefined;
-  if (locks.some(isLease)) return `it holds a lease on ${target}`;
+  if (locks.some(isLease)) return obstacle('lease', { path: target });
   const file = copiedFileOf(descriptor, around);
   if (kind !== 'file' || (file !== undefined && directoryOf(file) === undefined))
-    return `its lock on ${target} would not hold on another member`;
+    return obstacle('local-lock', { path: target });
   if (around.outsiders === undefined) return undefined;
   const isShared = outsiderOf(descriptor, around) !== undefined;
   const staysWithDeputy = isShared && through !== undefined && locks.every((lock) => lock.kind !== 'POSIX');
   const isOwn = !isShared && through === undefined;
   // Passing on an exclusive lock holds up everybody who opens the file, and a user must not do that to the system's files.
   const isForeign = descriptor.uid !== tree[0].user.uid && accessMode(descriptor) === OPEN.read;
-  if (isOwn && isForeign && locks.some(({ isWrite }) => isWrite))
-    return `it has locked ${target}, which is not its user's`;
-  return staysWithDeputy || isOwn
-    ? undefined
-    : `it holds a lock on ${target} through a descriptor that it has inherited`;
+  if (isOwn && isForeign && locks.some(({ isWrite }) => isWrite)) return obstacle('foreign-lock', { path: target });
+  return staysWithDeputy || isOwn ? undefined : obstacle('inherited-lock', { path: target });
 }
 
 function originOf(descriptor: Descriptor, around: Surroundings): Origin {
@@ -198,38 +204,39 @@ function originOf(descriptor: Descriptor, around: Surroundings): Origin {
   return isCopied(descriptor, around) ? 'copy' : 'path';
 }
 
-function reasonOf(descriptor: Descriptor, tree: ProcessTree, around: Surroundings): string | undefined {
+function reasonOf(descriptor: Descriptor, tree: ProcessTree, around: Surroundings): Obstacle | undefined {
   const { fd, kind, target, flags, offset } = descriptor;
   const outsider = outsiderOf(descriptor, around)?.pid;
-  const shared = outsider === undefined ? undefined : `descriptor ${fd} (${target}) is shared with process ${outsider}`;
-  if ((flags & OPEN.async) !== 0) return `descriptor ${fd} uses signal-driven I/O`;
+  const shared =
+    outsider === undefined ? undefined : obstacle('shared-descriptor', { fd, name: target, pid: outsider });
+  if ((flags & OPEN.async) !== 0) return obstacle('signal-driven', { fd });
   switch (kind) {
     case 'socket':
-      return socketReason(descriptor, tree, around);
+      return socketObstacle(descriptor, tree, around);
     case 'fifo':
-      return `descriptor ${fd} is the FIFO ${target}`;
+      return obstacle('fifo', { fd, path: target });
     case 'terminal':
     case 'device':
-      return JOB_DEVICES.test(target) ? undefined : `device ${target}`;
+      return JOB_DEVICES.test(target) ? undefined : deviceObstacle(target);
     case 'pipe':
       return shared;
     case 'other':
-      return shared ?? kernelObjectReason(descriptor, tree);
+      return shared ?? kernelObjectObstacle(descriptor, tree);
     case 'directory':
-      return pathReason(target, tree, around) ?? walkReason(target, offset);
+      return pathObstacle(target, tree, around) ?? walkObstacle(target, offset);
     default: {
       const file = copiedFileOf(descriptor, around);
-      const reason = file === undefined ? pathReason(target, tree, around) : fileReason(file, around);
+      const reason = file === undefined ? pathObstacle(target, tree, around) : fileObstacle(file, around);
       return reason ?? (isUsedUp(descriptor) ? undefined : shared);
     }
   }
 }
 
 /** The deputy can forward only the connections of the first process, and only as many as a job has descriptors. */
-function socketReason(descriptor: Descriptor, tree: ProcessTree, around: Surroundings): string | undefined {
+function socketObstacle(descriptor: Descriptor, tree: ProcessTree, around: Surroundings): Obstacle | undefined {
   const fate = socketFate(descriptor, tree, around);
-  if (fate !== 'connection') return fate === 'pair' ? undefined : fate.reason;
+  if (fate !== 'connection') return fate === 'pair' ? undefined : fate;
   return descriptor.pid === tree[0].pid
-    ? `it has more than ${MAX_EXTRAS} connections and pipes to other processes`
-    : `descriptor ${descriptor.fd} is a connection that only a child has`;
+    ? obstacle('many-descriptors', { number: MAX_EXTRAS })
+    : obstacle('socket-of-child', { fd: descriptor.fd });
 }

@@ -3,7 +3,7 @@ import type { Mapping } from '../../../common/model/job/mapping.ts';
 import { type CopiedFile, directoryOf, isWritten, SHARED_MEMORY } from './copied-files.ts';
 import { DELETED, type Descriptor, OPEN, type ProcessTree, writesThrough } from './process.ts';
 import { callsOf, deputyCall, later, littleEndian, type Step, step } from './step.ts';
-import { fileReason, type Surroundings } from './surroundings.ts';
+import { fileObstacle, type Surroundings } from './surroundings.ts';
 
 /** A copied file, and the directory in which its copy is created. Without one, the copy is a memfd. */
 export interface PlacedFile extends CopiedFile {
@@ -21,7 +21,7 @@ const SPARE_DIRECTORY = '/var/tmp/';
 
 /** A file that cannot be copied is left out. It is no obstacle if the deputy forwards all of its descriptors. */
 export function placeFiles(tree: ProcessTree, around: Surroundings): PlacedFile[] {
-  const copied = around.files.filter((file) => fileReason(file, around) === undefined);
+  const copied = around.files.filter((file) => fileObstacle(file, around) === undefined);
   return copied.map((file) => {
     const directory = directoryOf(file);
     // CRIU cannot restore a process that executes a memfd.

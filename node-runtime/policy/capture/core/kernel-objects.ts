@@ -1,4 +1,5 @@
 // The descriptors without a file that a copy can make anew: eventfd, signalfd, timerfd and epoll.
+import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import { fieldOf, maskOf } from './confinement.ts';
 import { type Descriptor, OPEN, type ProcessTree } from './process.ts';
 import { callsOf, littleEndian, type Step, step } from './step.ts';
@@ -6,21 +7,29 @@ import { CLOCKS } from './timers.ts';
 
 const EPOLL_CTL_ADD = 1;
 
-export function kernelObjectReason(descriptor: Descriptor, tree: ProcessTree): string | undefined {
+export function kernelObjectObstacle(descriptor: Descriptor, tree: ProcessTree): Obstacle | undefined {
   const { fd, target, info, pid } = descriptor;
   if (target === 'anon_inode:[eventfd]')
-    return fieldOf(info, 'eventfd-semaphore') === '' ? 'eventfd, whose mode Linux shows only from 6.5 on' : undefined;
+    return fieldOf(info, 'eventfd-semaphore') === '' ? obstacle('old-eventfd') : undefined;
   if (target === 'anon_inode:[signalfd]') return undefined;
   if (target === 'anon_inode:[timerfd]')
-    return CLOCKS.includes(Number(fieldOf(info, 'clockid')))
-      ? undefined
-      : `descriptor ${fd} is a timer on an alarm clock`;
+    return CLOCKS.includes(Number(fieldOf(info, 'clockid'))) ? undefined : obstacle('alarm-timer', { fd });
   if (target !== 'anon_inode:[eventpoll]')
-    return `descriptor ${fd} (${target.replace(/^anon_inode:\[?(.*?)\]?$/, '$1')})`;
+    return (
+      obstacleOfObject(target) ??
+      obstacle('other-descriptor', { fd, name: target.replace(/^anon_inode:\[?(.*?)\]?$/, '$1') })
+    );
   const own = tree.find((process) => process.pid === pid)?.descriptors ?? [];
   const isOpen = ({ watched, inode }: EpollEntry) =>
     own.some((other) => other.fd === watched && BigInt(fieldOf(other.info, 'ino')) === inode);
-  return epollEntries(descriptor).every(isOpen) ? undefined : `descriptor ${fd} (epoll) watches a closed descriptor`;
+  return epollEntries(descriptor).every(isOpen) ? undefined : obstacle('stale-epoll', { fd });
+}
+
+/** The obstacle for the kernel objects that have a remedy, whether they are open or mapped. */
+export function obstacleOfObject(name: string): Obstacle | undefined {
+  if (name === 'anon_inode:inotify') return obstacle('inotify');
+  if (name === 'anon_inode:[io_uring]') return obstacle('io-uring');
+  return name === 'anon_inode:[pidfd]' ? obstacle('pidfd') : undefined;
 }
 
 /** A descriptor that an epoll instance watches. */

@@ -2,6 +2,7 @@
 import type { ProcessStat } from '../../../common/base/process-stat.ts';
 import type { JobSpec, JobUser } from '../../../common/model/job/job-spec.ts';
 import type { Mapping } from '../../../common/model/job/mapping.ts';
+import type { Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import { fieldOf } from './confinement.ts';
 
 /** One process of this boot. A pid alone may be reused. */
@@ -24,7 +25,7 @@ type DescriptorKind =
   | 'other';
 
 /** A socket that can be carried has `addresses`, as in a job's specification. */
-export type SocketFacts = { readonly obstacle: string } | { readonly addresses: string; readonly isNamed: boolean };
+export type SocketFacts = { readonly obstacle: Obstacle } | { readonly addresses: string; readonly isNamed: boolean };
 
 /** One entry of /proc/PID/timers. */
 export interface PosixTimer {

@@ -1,9 +1,10 @@
 // Decides what becomes of a captured process's sockets. See "Sockets" in docs/internals/capture.md.
+import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import { type Descriptor, descriptorsOf, OPEN, type ProcessTree } from './process.ts';
 import type { Surroundings } from './surroundings.ts';
 
 /** A `pair` is created anew, because the tree has all of it. A `connection` stays with the deputy, which forwards it. */
-export type SocketFate = 'pair' | 'connection' | { readonly reason: string };
+export type SocketFate = 'pair' | 'connection' | Obstacle;
 
 /** Stands for all functions among the calls of a program whose imports are unknown. */
 export const ANY_CALL = '*';
@@ -11,24 +12,19 @@ const PASSING_CALLS = ['sendmsg', 'recvmsg', 'sendmmsg', 'recvmmsg', ANY_CALL];
 const NAMING_CALLS = ['getsockname', 'getpeername'];
 
 export function socketFate(descriptor: Descriptor, tree: ProcessTree, around: Surroundings): SocketFate {
-  const { fd, target, flags, socket = { obstacle: 'that cannot be examined' } } = descriptor;
-  const refused = (text: string) => ({ reason: `descriptor ${fd} is a socket ${text}` });
+  const { fd, target, flags, socket = { obstacle: obstacle('socket-unknown', { fd }) } } = descriptor;
   const outsider = around.outsiders?.get(target);
-  if ('obstacle' in socket) return refused(socket.obstacle);
-  if ((flags & OPEN.async) !== 0) return refused('with signal-driven I/O');
-  if (outsider !== undefined) return refused(`that is shared with process ${outsider.pid}`);
+  if ('obstacle' in socket) return socket.obstacle;
+  if ((flags & OPEN.async) !== 0) return obstacle('signal-driven', { fd });
+  if (outsider !== undefined) return obstacle('socket-shared', { fd, pid: outsider.pid });
   if (socket.addresses !== 'unix')
-    return hasOtherEnd(socket.addresses, tree)
-      ? refused('whose TCP connection ends in its own process tree')
-      : 'connection';
+    return hasOtherEnd(socket.addresses, tree) ? obstacle('socket-loop', { fd }) : 'connection';
   // Until the peers have been read, any unnamed socket may be part of a pair.
   const isPair = !around.peers?.has(target) || peerOf(descriptor, tree, around) !== undefined;
   if (!socket.isNamed && isPair) return 'pair';
   const canCall = (names: readonly string[]) => names.some((name) => around.calls.has(name));
-  if (canCall(PASSING_CALLS)) return refused('over which its program might pass descriptors');
-  return socket.isNamed && canCall(NAMING_CALLS)
-    ? refused('whose Unix address its program might ask for')
-    : 'connection';
+  if (canCall(PASSING_CALLS)) return obstacle('socket-passing', { fd });
+  return socket.isNamed && canCall(NAMING_CALLS) ? obstacle('socket-named', { fd }) : 'connection';
 }
 
 /** The other end of a Unix socket, if the tree has it. */

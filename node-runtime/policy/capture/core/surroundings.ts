@@ -2,8 +2,10 @@
 import { touchedMounts } from '../../../jobs/job/core/home-mounts.ts';
 import type { UnfollowedMount } from '../../../common/model/job/guest-ops.ts';
 import type { Mapping } from '../../../common/model/job/mapping.ts';
-import { type CopiedFile, copyReason, keyOf } from './copied-files.ts';
+import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
+import { type CopiedFile, copyObstacle, keyOf } from './copied-files.ts';
 import { DELETED, type Descriptor, type ProcessTree } from './process.ts';
+import { usesObstacle } from '../../../jobs/home/core/start/placement.ts';
 
 export interface Surroundings {
   /** The file systems that jobs do not see. */
@@ -40,19 +42,34 @@ export function copiedFileOf(use: Descriptor | Mapping, { files }: Surroundings)
 }
 
 /** Returns the reason why a job cannot get a copy of this file, or undefined if it can. */
-export function fileReason(file: CopiedFile, { outsiders }: Surroundings): string | undefined {
-  return copyReason(file, outsiders?.get(keyOf(file))?.pid);
+export function fileObstacle(file: CopiedFile, { outsiders }: Surroundings): Obstacle | undefined {
+  return copyObstacle(file, outsiders?.get(keyOf(file))?.pid);
 }
 
 /** Returns the reason why a job could not use this path, or undefined if it could. */
-export function pathReason(path: string, tree: ProcessTree, { unexported, denied }: Surroundings): string | undefined {
+export function pathObstacle(
+  path: string,
+  tree: ProcessTree,
+  { unexported, denied }: Surroundings,
+): Obstacle | undefined {
   const [mount] = touchedMounts(unexported, [path]);
   const other = /^\/proc\/(\d+)(\/|$)/.exec(path)?.[1];
-  if (/^\/(dev\/shm\/|dev\/zero |SYSV|memfd:)/.test(path)) return `shared memory (${path.replace(DELETED, '')})`;
-  if (path.startsWith('/dev/')) return `device ${path}`;
-  if (mount !== undefined) return `it uses ${mount.path}: ${mount.reason}`;
-  if (path.endsWith(DELETED)) return `${path.slice(0, -DELETED.length)} was deleted or replaced`;
+  if (/^\/(dev\/shm\/|dev\/zero |SYSV|memfd:)/.test(path))
+    return obstacle('shared-memory', { name: path.replace(DELETED, '') });
+  if (path.startsWith('/dev/')) return deviceObstacle(path);
+  if (mount !== undefined) return mountObstacle(mount);
+  if (path.endsWith(DELETED)) return obstacle('deleted-name', { path: path.slice(0, -DELETED.length) });
   // The copy opens all files before it has any descendants.
-  if (other !== undefined && Number(other) !== tree[0].pid) return `${path} belongs to another process`;
-  return denied.has(path) ? `${path} could not be opened again by its user` : undefined;
+  if (other !== undefined && Number(other) !== tree[0].pid) return obstacle('other-process', { path });
+  return denied.has(path) ? obstacle('denied-file', { path }) : undefined;
+}
+
+/** A job has terminals of its own, which migrate with it. */
+export function deviceObstacle(path: string): Obstacle {
+  return obstacle(/^\/dev\/(ptmx|pts\/)/.test(path) ? 'other-terminal' : 'device', { path });
+}
+
+/** A capture examines open files as root, which a FUSE or network mount may deny or block forever. */
+export function mountObstacle(mount: UnfollowedMount): Obstacle {
+  return mount.isOptional ? obstacle('optional-mount', { path: mount.path }) : usesObstacle(mount);
 }

@@ -1,4 +1,5 @@
 // The POSIX timers of a captured process.
+import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import type { PosixTimer, ProcessFacts } from './process.ts';
 import { type Step, step } from './step.ts';
 
@@ -24,11 +25,10 @@ export function parseTimers(text: string): PosixTimer[] {
   return timers.toSorted((a, b) => a.id - b.id);
 }
 
-export function timerReasons({ timers }: ProcessFacts): string[] {
+export function timerObstacles({ timers }: ProcessFacts): Obstacle[] {
   return timers.flatMap(({ id, clock }) => {
-    if (!CLOCKS.includes(clock))
-      return "it has a POSIX timer on an alarm clock, or on a thread's or another's CPU time";
-    return id > MAX_ID ? `it has created more than ${MAX_ID} POSIX timers` : [];
+    if (!CLOCKS.includes(clock)) return obstacle('timer-clock');
+    return id > MAX_ID ? obstacle('timer-count', { number: MAX_ID }) : [];
   });
 }
 

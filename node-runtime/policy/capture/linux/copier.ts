@@ -4,11 +4,11 @@ import type { Readable, Writable } from 'node:stream';
 import { textOf } from '../../../common/base/byte-text.ts';
 import { withoutControls } from '../../../common/base/controls.ts';
 import { PlumpError } from '../../../common/base/errors.ts';
+import { FROZEN_KINDS } from '../../../common/model/obstacles/capture-kinds.ts';
+import { Refusal } from '../../../common/model/obstacles/refusal.ts';
+import { obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import { CAPTURE } from '../../../system/linux/process/native-program.ts';
 import { type Step, step } from '../core/step.ts';
-
-/** The process has state that cannot be copied, and that /proc does not show. */
-export class FrozenRefusal extends PlumpError {}
 
 /**
  * The program is never killed: it times out by itself, and must be free to finish the hand-over if the agent dies.
@@ -62,7 +62,7 @@ export class Copier implements AsyncDisposable {
     this.#answer = Promise.withResolvers();
     const [outcome, ...rest] = answer?.split(' ') ?? [];
     if (outcome === 'ok') return rest;
-    if (outcome === 'refused') throw new FrozenRefusal('PLUMP_REFUSED', `cantmove: ${rest.join(' ')}`);
+    if (outcome === 'refused') throw new Refusal([obstacle(rest[0] as keyof typeof FROZEN_KINDS)]);
     if (outcome === undefined) throw new PlumpError('PLUMP_SYSTEM', `${CAPTURE} was killed or could not be started`);
     const what = withoutControls(textOf(this.#sent[Number(rest[0]) - 1] ?? 'a step'), '?');
     throw new PlumpError('PLUMP_SYSTEM', `${what} failed: ${rest.slice(1).join(' ').replace('system call: ', '')}`);

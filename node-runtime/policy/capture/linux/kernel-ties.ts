@@ -3,6 +3,7 @@ import { sharedTable } from '../../../system/linux/process/borrowed-descriptors.
 import { readBlockedCalls } from '../../../system/linux/process/blocked-calls.ts';
 import { readText } from '../../../system/linux/files/read-text.ts';
 import { inodeOf } from '../../../common/model/job/mapping.ts';
+import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import { descriptorsOf, type ProcessTree } from '../core/process.ts';
 import { ageMsOf, numbersIn } from './read-stat.ts';
 
@@ -11,13 +12,13 @@ const SYSTEM_V_CALLS = new Set([65, 69, 70, 220]);
 const SYSTEM_V_OBJECTS = { sem: 'semaphore set', msg: 'message queue', shm: 'shared memory segment' };
 
 /** Returns a reason for each tie that a job, with its own namespaces, would lose. */
-export async function findKernelTies(tree: ProcessTree): Promise<string[]> {
+export async function findKernelTies(tree: ProcessTree): Promise<Obstacle[]> {
   const calls = (await Promise.all(tree.map(({ pid }) => readBlockedCalls(pid)))).flat();
   const isBlocked = calls.some(({ number }) => SYSTEM_V_CALLS.has(number));
   return [
     ...sharedTables(tree),
-    ...(hasLockWithoutDescriptor(tree) ? ['it may hold a lock on a mapped file for which it has no descriptor'] : []),
-    ...(isBlocked ? ['it waits for a System V semaphore or queue'] : systemVObjects(tree)),
+    ...(hasLockWithoutDescriptor(tree) ? [obstacle('mapped-lock')] : []),
+    ...(isBlocked ? [obstacle('system-v-wait')] : systemVObjects(tree)),
   ];
 }
 
@@ -36,12 +37,12 @@ function hasLockWithoutDescriptor(tree: ProcessTree): boolean {
 }
 
 /** A descendant can have got a table only from its ancestors, so only the first process is compared with all others. */
-function sharedTables(tree: ProcessTree): string[] {
+function sharedTables(tree: ProcessTree): Obstacle[] {
   const own = tree.map(({ pid }) => pid);
   return own.flatMap((pid, index) =>
     (index === 0 ? numbersIn('/proc').filter((other) => other !== pid) : own.slice(1, index)).flatMap((other) => {
       const table = sharedTable(pid, other);
-      return table === undefined ? [] : `process ${pid} shares its ${table} with process ${other}`;
+      return table === undefined ? [] : obstacle('shared-table', { pid, table, other });
     }),
   );
 }
@@ -50,7 +51,7 @@ function sharedTables(tree: ProcessTree): string[] {
  * The kernel records at most the last user of an object. A semaphore set or queue of the same user therefore counts if
  * anybody has used it since the process started.
  */
-function systemVObjects(tree: ProcessTree): string[] {
+function systemVObjects(tree: ProcessTree): Obstacle[] {
   const startedAt = Math.floor((Date.now() - ageMsOf(tree[0])) / 1000) - 1;
   return Object.entries(SYSTEM_V_OBJECTS).flatMap(([file, what]) =>
     readTable(`/proc/sysvipc/${file}`).flatMap((row) => {
@@ -59,7 +60,7 @@ function systemVObjects(tree: ProcessTree): string[] {
       const isOfUser = file !== 'shm' && values('uid', 'cuid').includes(tree[0].user.uid);
       const isActive = values('otime', 'stime', 'rtime', 'ctime').some((time) => time >= startedAt);
       return isLastUser || (isOfUser && isActive)
-        ? `it may use the System V ${what} ${row.get(`${file}id`) ?? row.get('msqid')}`
+        ? obstacle('system-v', { type: what, id: row.get(`${file}id`) ?? row.get('msqid') ?? '' })
         : [];
     }),
   );

@@ -1,5 +1,6 @@
 // Finds the programs that may look for their locks in /proc, where the kernel lists none of a FUSE file system.
 import { open } from 'node:fs/promises';
+import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import type { ProcessTree } from '../core/process.ts';
 
 const LISTING = /\/proc\/(?:locks|(?:self|%\w+)\/fdinfo)/;
@@ -7,11 +8,10 @@ const CHUNK_BYTES = 2 ** 20;
 const OVERLAP_BYTES = 64;
 
 /** @param tree a tree that holds locks */
-export async function lockListingReasons(tree: ProcessTree): Promise<string[]> {
+export async function lockListingObstacles(tree: ProcessTree): Promise<Obstacle[]> {
   const programs = new Map(tree.map(({ executable, pid }) => [executable, pid]));
   for (const [executable, pid] of programs)
-    if (await namesListing(`/proc/${pid}/exe`))
-      return [`it holds a lock, and ${executable} may look for it in /proc, which lists no locks of a job`];
+    if (await namesListing(`/proc/${pid}/exe`)) return [obstacle('listed-lock', { program: executable })];
   return [];
 }
 

@@ -1,10 +1,11 @@
 // Finds and pauses the processes that could take a tree's locks in the moment in which they pass to the copies.
 import path from 'node:path';
-import { PlumpError } from '../../../common/base/errors.ts';
 import { readStat } from '../../../system/linux/process/process-state.ts';
 import { readText } from '../../../system/linux/files/read-text.ts';
 import { readDescriptors } from '../../../system/linux/process/task-facts.ts';
 import { isSameInode } from '../../../common/model/job/job-spec.ts';
+import { displayable, obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
+import { Refusal } from '../../../common/model/obstacles/refusal.ts';
 import { fieldOf } from '../core/confinement.ts';
 import type { Lock } from '../core/locks.ts';
 import { type Descriptor, objectOf, OPEN } from '../core/process.ts';
@@ -33,7 +34,7 @@ const MAX_ROUNDS = 50;
 const CLEAN_ROUNDS = 2;
 
 /** Returns a reason for each rival that cannot be paused. */
-export async function rivalReasons(search: RivalSearch): Promise<string[]> {
+export async function rivalObstacles(search: RivalSearch): Promise<Obstacle[]> {
   return reasonsFor(await findRivals(search), search);
 }
 
@@ -48,9 +49,8 @@ export async function excludeRivals(copier: Copier, search: RivalSearch, server:
   await copier.run(files.map(({ pid, fd, target }) => step(`guarding ${target}`, 'gate', pid, fd, server ?? 0)));
   for (let round = 0, clean = 0; clean < CLEAN_ROUNDS; round++) {
     const running = (await findRivals(search)).filter(({ pid }) => !tracersOf(pid).every((one) => one === copier.pid));
-    const [reason] =
-      round < MAX_ROUNDS ? reasonsFor(running, search) : ['other processes keep opening its locked files'];
-    if (reason !== undefined) throw new PlumpError('PLUMP_BUSY', `cantmove: ${reason}`);
+    const found = round < MAX_ROUNDS ? reasonsFor(running, search) : [obstacle('busy-lock')];
+    if (found.length > 0) throw new Refusal(displayable(found), { code: 'PLUMP_BUSY' });
     const stats = running.flatMap(({ pid }) => readStat(pid) ?? []);
     await copier.run(stats.map(({ pid, start }) => step(`pausing process ${pid}`, 'pause', pid, BigInt(start))));
     clean = running.length === 0 ? clean + 1 : 0;
@@ -83,16 +83,14 @@ async function findRivals({ locks, ignored }: RivalSearch): Promise<Rival[]> {
 }
 
 /** Only the user's own ordinary processes are paused. The others include jobs and the servers of their files. */
-function reasonsFor(rivals: readonly Rival[], { uid, copier }: RivalSearch): string[] {
+function reasonsFor(rivals: readonly Rival[], { uid, copier }: RivalSearch): Obstacle[] {
   const canPause = (pid: number) =>
     ownerOfFile(`/proc/${pid}/status`) === uid &&
     readLink(`/proc/${pid}/ns/pid`) === readLink('/proc/self/ns/pid') &&
     tracersOf(pid).every((tracer) => tracer === 0 || tracer === copier);
   // The status of a process that is exiting belongs to root.
-  const obstacles = rivals.filter(({ pid }) => !canPause(pid) && hasMemory(pid));
-  return obstacles.map(
-    ({ pid, target }) => `process ${pid}, which cannot be paused, has the locked file ${target} open`,
-  );
+  const unpausable = rivals.filter(({ pid }) => !canPause(pid) && hasMemory(pid));
+  return unpausable.map(({ pid, target }) => obstacle('lock-rival', { pid, path: target }));
 }
 
 function hasMemory(pid: number): boolean {

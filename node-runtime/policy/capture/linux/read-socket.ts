@@ -5,6 +5,7 @@ import { listUnixSockets } from '../../../jobs/host/linux/unix-peers.ts';
 import { type Held, withDuplicate } from '../../../system/linux/process/borrowed-descriptors.ts';
 import { AF_UNIX, SO, SOCK_STREAM, socketOption, SOL_SOCKET } from '../../../system/linux/net/socket-option.ts';
 import { linkOf } from '../../../common/model/job/mapping.ts';
+import { obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import { fieldOf } from '../core/confinement.ts';
 import { descriptorsOf, type ProcessTree, type SocketFacts } from '../core/process.ts';
 import { addressesOf, ANY_CALL } from '../core/sockets.ts';
@@ -17,7 +18,6 @@ const TCP_ULP = 31;
 const ADDRESS_BYTES = 128;
 /** An unnamed Unix socket's address has only the family. */
 const UNNAMED_BYTES = 2;
-const NOT_A_STREAM = { obstacle: 'that is not a connected stream' };
 /** It defines the calls that the others import. */
 const C_LIBRARY = /^(libc[.-]|ld-)/;
 
@@ -28,24 +28,27 @@ const { functions: libc } = dlopen(null, {
 
 /** @param info the text of its fdinfo */
 export function readSocket(descriptor: Held, info: string): SocketFacts {
+  const own = { fd: descriptor.fd };
   const hasDescriptors = Number(fieldOf(info, 'scm_fds')) > 0;
-  if (hasDescriptors) return { obstacle: 'in which descriptors are waiting' };
-  return withDuplicate(descriptor, describe) ?? NOT_A_STREAM;
+  if (hasDescriptors) return { obstacle: obstacle('socket-descriptors', own) };
+  return withDuplicate(descriptor, (fd) => describe(fd, own)) ?? { obstacle: obstacle('socket-unknown', own) };
 }
 
-function describe(fd: number): SocketFacts {
+/** @param own has the descriptor's number in the process, whereas `fd` is the agent's duplicate */
+function describe(fd: number, own: { readonly fd: number }): SocketFacts {
   const option = (level: number, name: number) => socketOption(fd, level, name);
   const local = filled((address, length) => libc.getsockname(fd, address, length));
   const remote = filled((address, length) => libc.getpeername(fd, address, length));
-  if (local === undefined || remote === undefined || option(SOL_SOCKET, SO.type) !== SOCK_STREAM) return NOT_A_STREAM;
+  if (local === undefined || remote === undefined || option(SOL_SOCKET, SO.type) !== SOCK_STREAM)
+    return { obstacle: obstacle('socket-unconnected', own) };
   if (option(SOL_SOCKET, SO.domain) === AF_UNIX) {
-    if (option(SOL_SOCKET, SO.passCredentials) !== 0) return { obstacle: 'that receives credentials' };
+    if (option(SOL_SOCKET, SO.passCredentials) !== 0) return { obstacle: obstacle('socket-credentials', own) };
     return { addresses: 'unix', isNamed: local.length > UNNAMED_BYTES || remote.length > UNNAMED_BYTES };
   }
-  if (option(SOL_SOCKET, SO.protocol) !== IPPROTO_TCP) return { obstacle: 'of another protocol than TCP' };
-  if (option(IPPROTO_TCP, TCP_ULP) !== 0) return { obstacle: 'on which the kernel runs TLS or MPTCP' };
+  if (option(SOL_SOCKET, SO.protocol) !== IPPROTO_TCP) return { obstacle: obstacle('socket-not-tcp', own) };
+  if (option(IPPROTO_TCP, TCP_ULP) !== 0) return { obstacle: obstacle('socket-layer', own) };
   const [from, to] = [addressText(local), addressText(remote)];
-  if (from === undefined || to === undefined) return { obstacle: 'with an IPv6 address, which jobs lack' };
+  if (from === undefined || to === undefined) return { obstacle: obstacle('socket-ipv6', own) };
   return { addresses: `${from} ${to}`, isNamed: true };
 }
 

@@ -7,6 +7,7 @@ import type { GuestRef, GuestView } from '../../../common/model/job/guest.ts';
 import type { SweepReport } from '../../../common/model/job/job.ts';
 import { isLiving, type NodeView } from '../../../common/model/member/member.ts';
 import type { PowerAction, PowerOps, Risk, SwitchReport } from '../../../common/model/member/power.ts';
+import { summaryOf } from '../../../common/model/obstacles/refusal.ts';
 
 /** What would be gone with this node's RAM, apart from its guests. */
 export interface Belongings {
@@ -136,7 +137,8 @@ export class NodePower {
   #guestLosses(guests: readonly PowerGuest[], stayed: SweepReport['stayed']): string[] {
     const listed = guests.slice(0, MAX_JOBS_LISTED).map(({ ref, state, command }) => {
       const otherwise = state === 'over' ? 'its home has not collected its result' : 'it has not left';
-      const reason = stayed.find(({ id }) => id === ref.id)?.reason.replace(/^cantmove: /, '') ?? otherwise;
+      const refusal = stayed.find(({ id }) => id === ref.id);
+      const reason = summaryOf(refusal?.obstacles ?? []) || (refusal?.reason ?? otherwise);
       return `the job ${quoted(command)} of ${this.#nameOf(ref.home)} (${reason.slice(0, 500)})`;
     });
     return [...listed, ...counted(guests.length - listed.length, 'more guest')];

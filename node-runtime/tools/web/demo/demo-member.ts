@@ -4,11 +4,12 @@ import { nodeLoad } from '../../../policy/balance/core/load/node-load.ts';
 import { BALANCE } from '../../../policy/balance/core/settings.ts';
 import { SimMember, type SimWorld } from '../../../policy/balance/simulator/sim-member.ts';
 import { VERSION } from '../../../common/base/version.ts';
-import { placementBlockers } from '../../../jobs/home/core/start/placement.ts';
+import { placementObstacles } from '../../../jobs/home/core/start/placement.ts';
 import { UNKNOWN_MODEL } from '../../../common/model/cpu/cpu-model.ts';
 import type { Handle } from '../../../common/model/member/load-message.ts';
 import { type NodeView, PROTOCOL } from '../../../common/model/member/member.ts';
 import { POOL_DEFAULTS } from '../../../common/model/member/roles.ts';
+import { textsOf } from '../../../common/model/obstacles/obstacle.ts';
 import { roleRefusal } from '../../../policy/pools/core/role-refusal.ts';
 import type { NodePower } from '../../../policy/power/core/node-power.ts';
 import type { JobSettings } from '../../../policy/settings/job-settings.ts';
@@ -80,7 +81,9 @@ export class DemoMember extends SimMember {
   blockers(memoryMB: number, cpuFlags: readonly string[]): string[] {
     const closed = this.#closed();
     const candidate = { ...this.view(0), closed, immobile: undefined, runnable: 0, freeBytes: this.freeMB() * 2 ** 20 };
-    return placementBlockers(candidate, { ...candidate, memoryBytes: memoryMB * 2 ** 20, cpuFlags, moves: true });
+    return textsOf(
+      placementObstacles(candidate, { ...candidate, memoryBytes: memoryMB * 2 ** 20, cpuFlags, moves: true }),
+    );
   }
 
   view(nowMs: number): NodeView {

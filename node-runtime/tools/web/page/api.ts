@@ -30,7 +30,7 @@ export async function request(path: string, init: RequestInit = {}): Promise<Res
   const response = await fetch(`api/${path}`, { ...init, headers });
   if (response.ok) return response;
   const { error } = (await response.json()) as { error: { message: string } };
-  throw new Refusal(response.status, error.message.replace(/^cantmove: /, ''));
+  throw new Refusal(response.status, error.message);
 }
 
 export async function get<T>(path: string): Promise<T> {

@@ -1,5 +1,6 @@
 // An in-memory host for a MoveRoom. It follows the real host's guest states, and can inject failures.
 import os from 'node:os';
+import { obstacle } from '#runtime/common/model/obstacles/obstacle.ts';
 import { sleep } from '#runtime/common/base/clock.ts';
 import { PlumpError } from '#runtime/common/base/errors.ts';
 import { isAbandoned } from '#runtime/jobs/host/core/abandoned.ts';
@@ -99,10 +100,10 @@ export class MemoryHost implements HostOps {
     Object.assign(guest, { runs: true, spec });
   }
 
-  async cantmove(ref: GuestRef): Promise<readonly string[]> {
+  async cantmove(ref: GuestRef) {
     const { spec } = this.#guest(ref);
     await this.#work('cantmove', undefined, 0);
-    return spec?.argv[0] === 'io_uring' ? ['io_uring'] : [];
+    return spec?.argv[0] === 'io_uring' ? [obstacle('kernel-object', { name: 'io_uring' })] : [];
   }
 
   scan: HostOps['scan'] = async (ref) => (this.#guest(ref), await this.#work('scan'), this.code);

@@ -2,6 +2,8 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, type Server, type Socket } from 'node:net';
 import test from 'ava';
+import { obstacle } from '#runtime/common/model/obstacles/obstacle.ts';
+import { Refusal } from '#runtime/common/model/obstacles/refusal.ts';
 import { makeLog } from '#runtime/common/base/log.ts';
 import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { HomeOps, HostOps } from '#runtime/common/model/job/guest-ops.ts';
@@ -73,12 +75,14 @@ test("calls arrive with their arguments and the sender's address", async (t) => 
 });
 
 test('refusals keep their reason, invalid data is rejected, and a stopped server is unreachable', async (t) => {
+  const obstacles = [obstacle('target-memory', { wanted: 2, free: 1 })];
   const { client, server } = await member({
-    reserve: () => Promise.reject(new PlumpError('PLUMP_REFUSED', 'not enough memory')),
+    reserve: () => Promise.reject(new Refusal(obstacles, { message: 'not enough memory' })),
     list: async () => [{ nonsense: true }] as never,
   });
   const want = { token, uid: 1000, memoryBytes: 1, imageBytes: 0, cpuFlags: [] };
-  await t.throwsAsync(client.host('::1').reserve(ref, want), { code: 'PLUMP_REFUSED', message: 'not enough memory' });
+  const refusal = await t.throwsAsync(client.host('::1').reserve(ref, want));
+  t.like(refusal, { code: 'PLUMP_REFUSED', message: 'not enough memory', obstacles });
   await t.throwsAsync(client.host('::1').go({ ...ref, id: '../etc' }), { code: 'PLUMP_PROTOCOL' });
   await t.throwsAsync(client.host('::1').list(), { code: 'PLUMP_PROTOCOL' });
   await server[Symbol.asyncDispose]();

@@ -1,6 +1,7 @@
 import test from 'ava';
+import { textsOf } from '#runtime/common/model/obstacles/obstacle.ts';
 import { autoExclusion, fasterTargets, hasRunLongEnough } from '#runtime/policy/capture/core/auto-rules.ts';
-import { confinementReasons } from '#runtime/policy/capture/core/confinement.ts';
+import { confinementObstacles } from '#runtime/policy/capture/core/confinement.ts';
 
 const program = {
   executable: 'mawk',
@@ -46,7 +47,9 @@ test('a large process must have run for longer than a small one before it is cap
 test("security labels and capabilities prevent a capture, except a login's own", (t) => {
   const reasons = (label: string, capabilities = '0') => {
     const status = `Uid:\t7\t7\t7\t7\nGid:\t7\t7\t7\t7\nTracerPid:\t0\nCapPrm:\t${capabilities}\n`;
-    return confinementReasons({ threads: [status], procOwner: 7, ownNamespaces: [], isChrooted: false, label }, 7);
+    return textsOf(
+      confinementObstacles({ threads: [status], procOwner: 7, ownNamespaces: [], isChrooted: false, label }, 7),
+    );
   };
   for (const label of ['', 'unconfined', 'code (unconfined)', 'unconfined_u:unconfined_r:unconfined_t:s0-s0:c0.c1023'])
     t.deepEqual(reasons(label), []);

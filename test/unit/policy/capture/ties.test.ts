@@ -1,8 +1,7 @@
-// Tests the rules by which a capture judges names, timers and its own advice.
+// Tests the rules by which a capture judges names and timers.
 import test from 'ava';
-import { type CopiedFile, copyReason, isPrivateName, needsCopy } from '#runtime/policy/capture/core/copied-files.ts';
+import { type CopiedFile, copyObstacle, isPrivateName, needsCopy } from '#runtime/policy/capture/core/copied-files.ts';
 import { isScriptOfR } from '#runtime/policy/capture/core/r-scripts.ts';
-import { runAdvice } from '#runtime/policy/capture/core/run-advice.ts';
 import { parseTimers } from '#runtime/policy/capture/core/timers.ts';
 
 test('an entry of /dev/shm moves to the job only if no other program can be meant to open it', (t) => {
@@ -36,7 +35,7 @@ test('a deleted file with holes keeps its process at home, unless it is a tempor
     descriptors: [{ flags: 2 }],
     mappings: [],
   };
-  const reasonFor = (name: string) => copyReason({ ...sparse, name } as unknown as CopiedFile, undefined);
+  const reasonFor = (name: string) => copyObstacle({ ...sparse, name } as unknown as CopiedFile, undefined)?.text;
   t.regex(reasonFor('/var/tmp/image (deleted)') ?? '', /has holes/);
   t.is(reasonFor('/var/tmp/etilqs_4f2a (deleted)'), undefined);
 });
@@ -57,10 +56,4 @@ ID: 0\nsignal: 0/0000000000000000\nnotify: none/pid.70\nClockID: 1\n`;
     { id: 0, clock: 1, notify: 1, signal: 0, tid: 70, value: 0n },
     { id: 3, clock: -6, notify: 4, signal: 32, tid: 71, value: 0x7f00_0000_00ffn },
   ]);
-});
-
-test('plumpos run is advised only if it removes every obstacle', (t) => {
-  t.regex(runAdvice(['descriptor 7 (io_uring)', 'descriptor 9 (inotify)']) ?? '', /plumpos run/);
-  t.is(runAdvice(['descriptor 7 (io_uring)', 'device /dev/kvm']), undefined);
-  t.is(runAdvice([]), undefined);
 });

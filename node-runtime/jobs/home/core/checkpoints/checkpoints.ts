@@ -5,9 +5,11 @@ import { KeyedSerialQueue } from '../../../../common/base/serial-queue.ts';
 import { type Job, STOPPED_STATUS } from '../../../job/core/job.ts';
 import { endOf, hasEnded, isSettled, originOf } from '../../../job/core/job-state.ts';
 import type { CheckpointReport, CheckpointView } from '../../../../common/model/job/checkpoint.ts';
+import { isLock, type Obstacle } from '../../../../common/model/obstacles/obstacle.ts';
+import { Refusal, summaryOf } from '../../../../common/model/obstacles/refusal.ts';
 import { FairSemaphore } from '../start/fair-semaphore.ts';
 import type { JobHook, Recovery, StartAnswer } from '../hooks.ts';
-import { LOCKED } from '../start/placement.ts';
+import { criuObstacles } from '../start/placement.ts';
 import {
   type Checkpoint,
   type CheckpointEntry,
@@ -41,7 +43,7 @@ export interface Moves {
   /** Runs `work` after any migration of the job that is in progress, and lets none begin until it has finished. */
   withoutMoves<T>(job: Job, work: (isUrgent: () => boolean) => Promise<T>): Promise<T>;
   /** The job's resources that prevent a migration. */
-  held(job: Job): Promise<readonly string[]>;
+  held(job: Job): Promise<readonly Obstacle[]>;
 }
 
 export class Checkpoints implements JobHook {
@@ -239,12 +241,13 @@ export class Checkpoints implements JobHook {
 
   async #checkSavable(job: Job): Promise<void> {
     if (job.spec.stays) throw cannotSave(job.pinned);
-    if (job.successor !== undefined) throw cannotSave(['its program has exited']);
-    if (job.lastGeneration >= MAX_GENERATION) throw cannotSave([`it has had ${MAX_GENERATION} checkpoints and moves`]);
+    if (job.successor !== undefined) throw cannotSave([], 'its program has exited');
+    if (job.lastGeneration >= MAX_GENERATION)
+      throw cannotSave([], `it has had ${MAX_GENERATION} checkpoints and moves`);
     const places = await this.#home.places(({ overlay }) => overlay === job.host);
     const host = places.find(({ overlay }) => overlay === job.host);
-    if (host?.immobile !== undefined) throw cannotSave([`${host.name} ${host.immobile}`]);
-    const reasons = [...job.pinned.filter((reason) => reason !== LOCKED), ...(await this.#moves.held(job))];
+    if (host?.immobile !== undefined) throw cannotSave(criuObstacles(host));
+    const reasons = [...job.pinned.filter((pin) => !isLock(pin)), ...(await this.#moves.held(job))];
     if (reasons.length > 0) throw cannotSave(reasons);
   }
 
@@ -282,8 +285,8 @@ function transferLimit(): FairSemaphore {
   );
 }
 
-function cannotSave(reasons: readonly string[]): PlumpError {
-  return new PlumpError('PLUMP_REFUSED', `a job that cannot migrate cannot have checkpoints: ${reasons.join('; ')}`);
+function cannotSave(obstacles: readonly Obstacle[], reason = summaryOf(obstacles)): PlumpError {
+  return new Refusal(obstacles, { message: `a job that cannot migrate cannot have checkpoints: ${reason}` });
 }
 
 function cannotResume({ options }: Job, reason: string, code: PlumpError['code'] = 'PLUMP_REFUSED'): PlumpError {

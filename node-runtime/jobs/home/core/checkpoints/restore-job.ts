@@ -3,14 +3,15 @@ import { messageOf, PlumpError } from '../../../../common/base/errors.ts';
 import { addressOf, currentRef, type Job } from '../../../job/core/job.ts';
 import { UNKNOWN_LAYOUT } from '../../../../common/model/cpu/cpu-compatibility.ts';
 import type { DumpRecord, Reservation } from '../../../../common/model/job/guest.ts';
+import { textsOf } from '../../../../common/model/obstacles/obstacle.ts';
 import { withoutBarred } from '../batch/batch-bars.ts';
-import { mayBeOn, unlikeCpuReasons } from '../start/constraints.ts';
+import { mayBeOn, unlikeCpuObstacles } from '../start/constraints.ts';
 import type { Uses } from '../home-parts.ts';
 import { type SpecDeps, specFor } from '../hosts/host-spec.ts';
 import { routeToHost } from '../job-links.ts';
 import { cpuNeedAfterMove } from '../job-cpu.ts';
 import { imageCapacity } from '../transfer/image-capacity.ts';
-import { bestCandidates, type Candidate, type Need, placementBlockers } from '../start/placement.ts';
+import { bestCandidates, type Candidate, type Need, placementObstacles } from '../start/placement.ts';
 import type { Checkpoint } from './checkpoint-store.ts';
 import { hasEnded } from '../../../job/core/job-state.ts';
 
@@ -43,10 +44,10 @@ export async function targetsFor(home: RestoreDeps, job: Job, checkpoint: Checkp
     ...(job.losses === undefined || job.spec.cores === undefined ? [] : [need]),
   ];
   const best = new Set(needs.flatMap((each) => groups.flatMap((group) => bestCandidates(group, each, home.random))));
-  const blockers = groups.flat().flatMap((place) => placementBlockers(place, needs.at(-1) ?? need));
+  const obstacles = groups.flat().flatMap((place) => placementObstacles(place, needs.at(-1) ?? need));
   return {
     targets: withoutBarred([...best], job).map(({ overlay }) => overlay),
-    reasons: [...blockers, ...unlikeCpuReasons(home, job)],
+    reasons: textsOf([...obstacles, ...unlikeCpuObstacles(home, job)]),
   };
 }
 

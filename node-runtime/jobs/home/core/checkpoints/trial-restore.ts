@@ -1,12 +1,13 @@
 // Tests a stored checkpoint: a member restores it on an overlay of the job's files, and discards the copy unrun.
 // See "Trial restores" in docs/internals/checkpoints.md.
 import { messageOf, PlumpError } from '../../../../common/base/errors.ts';
+import { textsOf } from '../../../../common/model/obstacles/obstacle.ts';
 import { type Job, moveOf, refOf } from '../../../job/core/job.ts';
 import { hasEnded } from '../../../job/core/job-state.ts';
-import { maskBlocker } from '../start/constraints.ts';
+import { maskObstacle } from '../start/constraints.ts';
 import type { Uses } from '../home-parts.ts';
 import { specFor } from '../hosts/host-spec.ts';
-import { bestCandidates, type Candidate, placementBlockers } from '../start/placement.ts';
+import { bestCandidates, type Candidate, placementObstacles } from '../start/placement.ts';
 import type { Checkpoint } from './checkpoint-store.ts';
 import {
   dumpOf,
@@ -56,12 +57,12 @@ async function membersFor(home: TrialDeps, job: Job, checkpoint: Checkpoint) {
   const need = needOf(job, checkpoint);
   const isKept = isKeptHome(home, job);
   const isAllowed = ({ self, overlay }: Candidate) =>
-    self || overlay === job.host || (!isKept && maskBlocker(home, job, overlay) === undefined);
+    self || overlay === job.host || (!isKept && maskObstacle(home, job, overlay) === undefined);
   const places = (await home.places()).filter(isAllowed);
   const best = bestCandidates(places, need, home.random, ({ self }) => !self);
   return {
     members: best.slice(0, MAX_MEMBERS).map(({ overlay }) => overlay),
-    reasons: places.flatMap((place) => placementBlockers(place, need)),
+    reasons: textsOf(places.flatMap((place) => placementObstacles(place, need))),
   };
 }
 

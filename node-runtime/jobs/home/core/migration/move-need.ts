@@ -1,5 +1,4 @@
 // Finds out what a running job requires of the target of a migration.
-import { PlumpError } from '../../../../common/base/errors.ts';
 import { currentRef, type Job } from '../../../job/core/job.ts';
 import { cpuKind, fitsUnchanged } from '../../../../common/model/cpu/cpu-rules.ts';
 import { controllersOf } from '../../../../common/model/job/guest.ts';
@@ -7,15 +6,12 @@ import type { Uses } from '../home-parts.ts';
 import type { JobHook } from '../hooks.ts';
 import { cpuNeedOf } from '../job-cpu.ts';
 import { traitsOf } from '../job-traits.ts';
-import { type Candidate, cpuBlockers, type Need } from '../start/placement.ts';
+import { type Candidate, cpuObstacles, type Need } from '../start/placement.ts';
 
 export type NeedDeps = Uses<'self' | 'clock' | 'host' | 'members' | 'reports'>;
 
 /** A script's next program may suit other CPUs, so the balancer asks again after this time. */
 const UNSUITED_MS = 300_000;
-
-/** A refusal that concerns only some kinds of CPU. */
-export class CpuError extends PlumpError {}
 
 /**
  * The target needs memory for the job and, during the restore, for its images too. The job's code is scanned if one of
@@ -38,7 +34,7 @@ export async function needOfMove(
   const code = isAlike ? [] : await home.host(job.host).scan(currentRef(home.self, job));
   const result = { ...need, adapts: { home: self, code, barred: job.barredCpus ?? [] } };
   if (isAlike) return result;
-  const kinds = new Set(members.filter((member) => cpuBlockers(member, result).length > 0).map(cpuKind));
+  const kinds = new Set(members.filter((member) => cpuObstacles(member, result).length > 0).map(cpuKind));
   job.unsuitedCpus = { kinds: [...kinds], until: home.clock.wall() + UNSUITED_MS };
   return result;
 }

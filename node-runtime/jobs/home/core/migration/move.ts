@@ -4,6 +4,8 @@ import { messageOf, PlumpError } from '../../../../common/base/errors.ts';
 import type { DumpRecord, ImageTarget, Reservation } from '../../../../common/model/job/guest.ts';
 import type { HomeMount, JobSpec } from '../../../../common/model/job/job-spec.ts';
 import type { MoveReport } from '../../../../common/model/job/job.ts';
+import { obstaclesOf, Refusal } from '../../../../common/model/obstacles/refusal.ts';
+import { obstacle } from '../../../../common/model/obstacles/obstacle.ts';
 import type { Uses } from '../home-parts.ts';
 import { currentCopyIn } from '../hosts/host-reports.ts';
 import { isServed } from '../../../job/core/home-mounts.ts';
@@ -64,10 +66,7 @@ export async function moveJob(home: MoveDeps, job: Job, to: string, options: Mov
 }
 
 /** A migration failure that the target caused. */
-export class TargetError extends PlumpError {}
-
-/** A refusal that only a dump could reveal, and that holds for every target. */
-export class UnmovableError extends PlumpError {}
+export class TargetError extends Refusal {}
 
 /** Attributes the failure of a step to the target, unless the job has ended. */
 async function blameTarget<T>(job: Job, step: Promise<T>): Promise<T> {
@@ -76,7 +75,7 @@ async function blameTarget<T>(job: Job, step: Promise<T>): Promise<T> {
   } catch (error) {
     checkActive(job);
     const code = error instanceof PlumpError ? error.code : 'PLUMP_SYSTEM';
-    throw new TargetError(code, messageOf(error), { cause: error });
+    throw new TargetError(obstaclesOf(error), { code, message: messageOf(error), cause: error });
   }
 }
 
@@ -157,13 +156,12 @@ async function transfer(
   return record;
 }
 
-/** @throws UnmovableError if the job uses a disk that home has unmounted and cannot export */
+/** @throws Refusal if the job uses a disk that home has unmounted and cannot export */
 function checkMounts(job: Job, mounts: readonly HomeMount[], { tasks }: DumpRecord): void {
   const openFiles = tasks.flatMap(({ files }) => files);
   const lost = lostMounts(job, mounts);
   const used = lost.find(({ path }) => openFiles.some((file) => file === path || file.startsWith(`${path}/`)));
-  if (used !== undefined)
-    throw new UnmovableError('PLUMP_REFUSED', `it uses ${textOf(used.path)}, which home has unmounted`);
+  if (used !== undefined) throw new Refusal([obstacle('unmounted-disk', { path: textOf(used.path) })]);
 }
 
 /** The mounts that the job has on the source but would not have on the target. */

@@ -3,15 +3,17 @@ import { sleep } from '../../../../common/base/clock.ts';
 import { messageOf, PlumpError } from '../../../../common/base/errors.ts';
 import { isUrgentReason, type OffloadRequest } from '../../../../common/model/job/guest.ts';
 import type { MoveProgress, MoveReport, WhyView } from '../../../../common/model/job/job.ts';
+import { obstacle, type Obstacle } from '../../../../common/model/obstacles/obstacle.ts';
+import { noTarget, obstaclesOf, Refusal, whyView } from '../../../../common/model/obstacles/refusal.ts';
 import type { Uses } from '../home-parts.ts';
 import { currentRef, type Job, moveOf } from '../../../job/core/job.ts';
-import { bestCandidates, cpuBlockers, placementBlockers, type Need, type Candidate } from '../start/placement.ts';
+import { bestCandidates, type Candidate, criuObstacles, type Need, placementObstacles } from '../start/placement.ts';
 import { FairSemaphore } from '../start/fair-semaphore.ts';
 import { barOn } from '../batch/batch-bars.ts';
-import { mayBeOn, moveBlocker, unlikeCpuReasons } from '../start/constraints.ts';
-import { CpuError, needOfMove } from './move-need.ts';
+import { mayBeOn, moveObstacle, unlikeCpuObstacles } from '../start/constraints.ts';
+import { needOfMove } from './move-need.ts';
 import { currentCopyIn } from '../hosts/host-reports.ts';
-import { type MoveDeps, moveJob, UnmovableError } from './move.ts';
+import { type MoveDeps, moveJob } from './move.ts';
 import { Steps } from '../transfer/steps.ts';
 import { hasEnded, isInTransit, isStarting } from '../../../job/core/job-state.ts';
 
@@ -49,7 +51,7 @@ export class Mover {
   /** Jobs whose host is waiting to be rid of them. */
   readonly #urgent = new WeakSet<Job>();
   /** Jobs that a migration attempt has shown to be unmovable, with the reason and its expiry time. */
-  readonly #pins = new WeakMap<Job, { readonly text: string; readonly untilMs: number }>();
+  readonly #pins = new WeakMap<Job, { readonly found: Obstacle; readonly untilMs: number }>();
   /** The reports of the latest migrations, oldest first. */
   readonly reports: MoveReport[] = [];
 
@@ -166,20 +168,20 @@ export class Mover {
   }
 
   /** The reasons why the job cannot migrate to any member. The list is empty if it can. */
-  async #cantmove(job: Job, all: readonly Candidate[]): Promise<string[]> {
+  async #cantmove(job: Job, all: readonly Candidate[]): Promise<Obstacle[]> {
     const here = all.find(({ overlay }) => overlay === job.host);
-    const immobile = here?.immobile === undefined ? [] : [`${here.name} ${here.immobile}`];
+    const immobile = criuObstacles(here);
     const pin = this.temporaryPin(job);
-    return [...job.pinned, ...immobile, ...(pin === undefined ? [] : [pin]), ...(await this.held(job))].map(asCantmove);
+    return [...job.pinned, ...immobile, ...(pin === undefined ? [] : [pin]), ...(await this.held(job))];
   }
 
-  temporaryPin(job: Job): string | undefined {
+  temporaryPin(job: Job): Obstacle | undefined {
     const pin = this.#pins.get(job);
-    return pin !== undefined && pin.untilMs > this.#home.clock.now() ? pin.text : undefined;
+    return pin !== undefined && pin.untilMs > this.#home.clock.now() ? pin.found : undefined;
   }
 
   /** Asks the host which of the job's resources prevent a migration. */
-  held(job: Job): Promise<readonly string[]> {
+  held(job: Job): Promise<readonly Obstacle[]> {
     return this.#home.host(job.host).cantmove(currentRef(this.#home.self, job));
   }
 
@@ -191,22 +193,22 @@ export class Mover {
     const need = { ...(await needOfMove(this.#home, job, reasons.length > 0 ? [] : others)), cores: job.spec.cores };
     const members = others.map((candidate) => ({
       name: candidate.name,
-      reasons: this.#blockers(job, candidate, need).map(asCantmove),
+      obstacles: this.#obstaclesAt(job, candidate, need),
     }));
-    return { reasons, members };
+    return whyView(reasons, members);
   }
 
   /** A job may always return home, whatever its mask says. */
-  #blockers(job: Job, candidate: Candidate, need: Need): string[] {
-    const masked = candidate.self ? undefined : moveBlocker(this.#home, job, candidate.overlay);
-    return [...(masked === undefined ? [] : [masked]), ...placementBlockers(candidate, need)];
+  #obstaclesAt(job: Job, candidate: Candidate, need: Need): Obstacle[] {
+    const masked = candidate.self ? undefined : moveObstacle(this.#home, job, candidate.overlay);
+    return [...(masked === undefined ? [] : [masked]), ...placementObstacles(candidate, need)];
   }
 
   async #targets(job: Job, to: Destination): Promise<Candidate[]> {
     const { places, random, liveness } = this.#home;
     const all = await places();
     const reasons = await this.#cantmove(job, all);
-    if (reasons.length > 0) throw new PlumpError('PLUMP_REFUSED', reasons.join('; '));
+    if (reasons.length > 0) throw new Refusal(reasons);
     // A job that is rescued or evicted may go to a member with fewer CPUs than it reserves.
     const cores = this.#requested.has(job.id) && !this.#urgent.has(job) ? job.spec.cores : undefined;
     if (to === 'best') {
@@ -215,21 +217,17 @@ export class Mover {
       const need = { ...(await needOfMove(this.#home, job, others)), cores };
       const best = bestCandidates(others, need, random).slice(0, MAX_TRIES);
       if (best.length > 0) return best;
-      const blockers = allowed.flatMap((candidate) => this.#blockers(job, candidate, need));
-      const why = [...blockers, ...unlikeCpuReasons(this.#home, job)].join('; ');
-      throw new PlumpError('PLUMP_REFUSED', asCantmove(`no other member can take it${why && `: ${why}`}`));
+      const obstacles = allowed.flatMap((candidate) => this.#obstaclesAt(job, candidate, need));
+      throw noTarget([...obstacles, ...unlikeCpuObstacles(this.#home, job)]);
     }
     const name = liveness.name(to.member);
     if (to.member === job.host) throw new PlumpError('PLUMP_REFUSED', `it is on ${name} already`);
     const candidate = all.find(({ overlay }) => overlay === to.member);
-    if (candidate === undefined) throw new PlumpError('PLUMP_REFUSED', `${name} does not answer`);
+    if (candidate === undefined) throw new Refusal([obstacle('silent', { node: name })]);
     const need = { ...(await needOfMove(this.#home, job, [candidate])), cores };
-    const [blocker] = this.#blockers(job, candidate, need);
-    if (blocker === undefined) return [candidate];
-    throw new (cpuBlockers(candidate, need).includes(blocker) ? CpuError : PlumpError)(
-      'PLUMP_REFUSED',
-      asCantmove(blocker),
-    );
+    const obstacles = this.#obstaclesAt(job, candidate, need);
+    if (obstacles.length > 0) throw new Refusal(obstacles);
+    return [candidate];
   }
 
   async #tryTargets(job: Job, targets: readonly Candidate[], given?: Automatic): Promise<MoveReport> {
@@ -239,8 +237,8 @@ export class Mover {
         return await this.#moveWithSlots(job, target.overlay, given);
       } catch (error) {
         errors.push(error);
-        if (error instanceof UnmovableError)
-          this.#pins.set(job, { text: error.message, untilMs: this.#home.clock.now() + PIN_MS });
+        const found = obstaclesOf(error).find(({ kind }) => kind === 'unmounted-disk');
+        if (found !== undefined) this.#pins.set(job, { found, untilMs: this.#home.clock.now() + PIN_MS });
         if (hasEnded(job) || job.host === target.overlay || this.temporaryPin(job) !== undefined) break;
       }
     }
@@ -292,11 +290,6 @@ export class Mover {
     }
     return semaphore;
   }
-}
-
-/** The prefix comes from openMosix's /proc/PID/cantmove. */
-function asCantmove(reason: string): string {
-  return `cantmove: ${reason}`;
 }
 
 function alreadyMoving(job: Job): PlumpError {

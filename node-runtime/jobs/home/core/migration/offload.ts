@@ -2,13 +2,14 @@
 import { withoutControls } from '../../../../common/base/controls.ts';
 import { messageOf, PlumpError } from '../../../../common/base/errors.ts';
 import { isUrgentReason, type OffloadRequest, type OffloadResult } from '../../../../common/model/job/guest.ts';
+import { CPU_KINDS } from '../../../../common/model/obstacles/member-kinds.ts';
+import { obstaclesOf, summaryOf } from '../../../../common/model/obstacles/refusal.ts';
 import type { Uses } from '../home-parts.ts';
 import { currentRef, type Job } from '../../../job/core/job.ts';
-import { coresBlockers, LOCKED } from '../start/placement.ts';
-import { moveBlocker } from '../start/constraints.ts';
+import { coresObstacles } from '../start/placement.ts';
+import { moveObstacle } from '../start/constraints.ts';
 import { TargetError } from './move.ts';
 import type { Mover } from './mover.ts';
-import { CpuError } from './move-need.ts';
 import { traitsOf } from '../job-traits.ts';
 
 export type OffloadDeps = Uses<
@@ -19,14 +20,14 @@ export type OffloadDeps = Uses<
 export function objection(home: OffloadDeps, job: Job, { to, why }: OffloadRequest): string | undefined {
   const { stay, stayHome } = home.settings();
   const { pinned, options } = job;
-  if (pinned.length > 0) return pinned.find((reason) => reason !== LOCKED) ?? LOCKED;
+  if (pinned.length > 0) return summaryOf(pinned);
   if (typeof options.where === 'object' && !options.where.includes(to))
     return 'it was started for other members (--on)';
-  const blocker = moveBlocker(home, job, to);
-  if (blocker !== undefined) return blocker;
+  const blocker = moveObstacle(home, job, to);
+  if (blocker !== undefined) return blocker.text;
   const target = home.members().find(({ overlay }) => overlay === to);
-  const [tooFew] = target === undefined || isUrgentReason(why) ? [] : coresBlockers(target, job.spec.cores);
-  if (tooFew !== undefined) return tooFew;
+  const [tooFew] = target === undefined || isUrgentReason(why) ? [] : coresObstacles(target, job.spec.cores);
+  if (tooFew !== undefined) return tooFew.text;
   // stay and lstay apply only to optional migrations. A guest that stayed on a leaving host would be killed.
   if (why === 'leave') return undefined;
   if (stay) return 'its home has disabled automatic migration (stay)';
@@ -52,7 +53,7 @@ export async function offload(
   } catch (error) {
     home.stop.throwIfAborted();
     const text = sanitise(messageOf(error));
-    if (error instanceof CpuError) {
+    if (obstaclesOf(error).some(({ kind }) => kind in CPU_KINDS)) {
       // The job needs no cooldown once its host knows which CPUs to avoid.
       const told = home.host(job.host).steer(currentRef(home.self, job), traitsOf(home.clock, job));
       return {

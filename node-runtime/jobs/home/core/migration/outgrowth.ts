@@ -1,11 +1,13 @@
 // Moves a job that has outgrown its host to the member with the most free memory.
 import { withoutControls } from '../../../../common/base/controls.ts';
 import { messageOf, PlumpError } from '../../../../common/base/errors.ts';
+import { Refusal } from '../../../../common/model/obstacles/refusal.ts';
+import { textsOf } from '../../../../common/model/obstacles/obstacle.ts';
 import { type Job, SIGKILL_STATUS } from '../../../job/core/job.ts';
 import { endOf, hasEnded } from '../../../job/core/job-state.ts';
 import type { Uses } from '../home-parts.ts';
 import type { JobHook } from '../hooks.ts';
-import { type Candidate, placementBlockers } from '../start/placement.ts';
+import { type Candidate, placementObstacles } from '../start/placement.ts';
 import { needOfMove, type NeedDeps } from './move-need.ts';
 import type { Mover } from './mover.ts';
 import { objection, type OffloadDeps } from './offload.ts';
@@ -80,9 +82,9 @@ export class Outgrowth implements JobHook {
     const allowed = others.filter((_, index) => objections[index] === undefined);
     if (allowed.length === 0) throw new PlumpError('PLUMP_REFUSED', objections[0] ?? 'no other member answers');
     const need = await needOfMove(home, job, allowed, memoryBytes);
-    const fitting = allowed.filter((candidate) => placementBlockers(candidate, need).length === 0);
+    const fitting = allowed.filter((candidate) => placementObstacles(candidate, need).length === 0);
     if (fitting.length > 0) return fitting.slice(0, MAX_TRIES);
-    const blockers = allowed.slice(0, MAX_TRIES).flatMap((candidate) => placementBlockers(candidate, need));
-    throw new PlumpError('PLUMP_REFUSED', blockers.join('; '));
+    const obstacles = allowed.slice(0, MAX_TRIES).flatMap((candidate) => placementObstacles(candidate, need));
+    throw new Refusal(obstacles, { message: textsOf(obstacles).join('; ') });
   }
 }

@@ -4,6 +4,8 @@ import { currentRef, type Job } from '../../../job/core/job.ts';
 import { cpuKind, findingText } from '../../../../common/model/cpu/cpu-rules.ts';
 import { criuTrouble } from '../../../../common/model/member/criu-trouble.ts';
 import type { GuestView, Hold } from '../../../../common/model/job/guest.ts';
+import { obstaclesOf } from '../../../../common/model/obstacles/refusal.ts';
+import { rowOf } from '../../../../common/model/obstacles/obstacle.ts';
 import type { Uses } from '../home-parts.ts';
 import type { JobHook } from '../hooks.ts';
 import { SIGILL_STATUS, sigillAdvice } from '../job-cpu.ts';
@@ -112,12 +114,9 @@ function causeOf({ reason, file }: Hold): string {
   return findingText({ trait: reason, file });
 }
 
-/** The job waits for as long as home has no room, or one of the two members is busy or silent. */
+/** The job waits for as long as one of the two members is busy or silent, or every obstacle is sure to pass. */
 function isTemporary(error: unknown): boolean {
-  if (!(error instanceof PlumpError)) return false;
-  return (
-    error.code === 'PLUMP_BUSY' ||
-    error.code === 'PLUMP_UNREACHABLE' ||
-    /not enough memory(:| on (?!its own))/.test(error.message)
-  );
+  if (error instanceof PlumpError && (error.code === 'PLUMP_BUSY' || error.code === 'PLUMP_UNREACHABLE')) return true;
+  const obstacles = obstaclesOf(error);
+  return obstacles.length > 0 && obstacles.every((one) => rowOf(one).passes === 'surely');
 }

@@ -6,7 +6,7 @@ import type { JobTable } from '../job-table.ts';
 import type { Deputy, Job, JobOptions } from '../../../job/core/job.ts';
 import { type JobUsage, NO_USAGE } from '../../../job/core/job-usage.ts';
 import type { Lane } from './lanes.ts';
-import { pinnedReasons, staysHome } from './placement.ts';
+import { pinnedObstacles, staysHome } from './placement.ts';
 
 type Deps = Pick<HomeDeps, 'self' | 'clock' | 'newToken'> & { readonly table: JobTable };
 
@@ -51,7 +51,7 @@ export function newJob(
   lane?: Pick<Lane, 'id' | 'address'>,
 ): Job {
   const network = hostNetwork ? 'host' : { address: lane?.address ?? address() };
-  const pinned = pinnedReasons({ ...requested, network }, options.nomig, used);
+  const pinned = pinnedObstacles({ ...requested, network }, options.nomig, used);
   const spec: JobSpec = {
     ...requested,
     network,

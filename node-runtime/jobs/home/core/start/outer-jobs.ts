@@ -5,14 +5,11 @@ import { type JobMask, NO_MASK } from '../../../../common/model/job/job-mask.ts'
 import type { NodeView } from '../../../../common/model/member/member.ts';
 import { maskAllows } from '../job-mask.ts';
 
-/** The pin reason of an outer job. Journals store this text, so it must not change. */
-export const IS_OUTER = 'it has started jobs of its own, whose deputies run inside it';
-
 /** Outer jobs only wait for their inner ones, so they must leave most of the `jobs` limit to those. */
 const MAX_OUTER_SHARE = 1 / 3;
 
 export function isOuter({ pinned }: Job): boolean {
-  return pinned.includes(IS_OUTER);
+  return pinned.some(({ kind }) => kind === 'outer-job');
 }
 
 /**
@@ -35,8 +32,8 @@ export function outerBlocker(job: Job, all: readonly Job[], limit: number): stri
     '--publish': options.publish.length > 0,
   }).find(([, isSet]) => isSet);
   if (given !== undefined) return `has ${given[0]}`;
-  const pin = pinned.find((reason) => reason !== IS_OUTER);
-  if (pin !== undefined) return `cannot migrate: ${pin}`;
+  const pin = pinned.find(({ kind }) => kind !== 'outer-job');
+  if (pin !== undefined) return `cannot migrate: ${pin.text}`;
   if (!job.local || !(isStarting(job) || job.state.name === 'running')) return 'is migrating';
   const isTooMany = !isOuter(job) && all.filter(isOuter).length + 1 > MAX_OUTER_SHARE * limit;
   return isTooMany ? 'is one of too many jobs that start jobs' : undefined;

@@ -1,5 +1,10 @@
 // The placement rules: which members can take a job, in which order they are tried, and what pins a job to its home.
-import { type Abi, architectureBlocker, type ProgramNeeds } from '../../../../common/model/cpu/architecture.ts';
+import {
+  type Abi,
+  architectureObstacle,
+  NO_CRIU_ON_32_BIT,
+  type ProgramNeeds,
+} from '../../../../common/model/cpu/architecture.ts';
 import {
   isSameLayout,
   layoutText,
@@ -18,6 +23,7 @@ import {
   findingText,
   forbiddenCode,
 } from '../../../../common/model/cpu/cpu-rules.ts';
+import { isLock, obstacle, type Obstacle } from '../../../../common/model/obstacles/obstacle.ts';
 
 /** A member that might host a job. */
 export interface Candidate {
@@ -65,53 +71,65 @@ export interface Need {
 }
 
 /** The reasons why the member cannot take the job. The list is empty if it can. */
-export function placementBlockers(candidate: Candidate, need: Need): string[] {
+export function placementObstacles(candidate: Candidate, need: Need): Obstacle[] {
   // The other reasons would only repeat these in terms of features and registers.
-  const wrongKind = need.program && architectureBlocker(need.program, candidate);
+  const wrongKind = need.program && architectureObstacle(need.program, candidate);
   if (wrongKind !== undefined) return [wrongKind];
-  if (need.moves && candidate.abi === 'i386') return [`${candidate.name} ${candidate.immobile}`];
+  if (need.moves && candidate.abi === 'i386') return criuObstacles({ ...candidate, immobile: NO_CRIU_ON_32_BIT });
   return [
-    ...(candidate.closed !== undefined && !candidate.self ? [`${candidate.name} ${candidate.closed}`] : []),
-    ...cpuBlockers(candidate, need),
-    ...coresBlockers(candidate, need.cores),
+    ...(candidate.closed !== undefined && !candidate.self
+      ? [obstacle('closed', { node: candidate.name, setting: candidate.closed })]
+      : []),
+    ...cpuObstacles(candidate, need),
+    ...coresObstacles(candidate, need.cores),
     ...(candidate.freeBytes < need.memoryBytes ? [lacksMemory(candidate, need)] : []),
-    ...(need.moves && candidate.immobile !== undefined ? [`${candidate.name} ${candidate.immobile}`] : []),
+    ...(need.moves ? criuObstacles(candidate) : []),
   ];
 }
 
+/** Why no job can migrate to or from the member, if that is so. */
+export function criuObstacles(member: Pick<Candidate, 'name' | 'immobile'> | undefined): Obstacle[] {
+  return member?.immobile === undefined ? [] : [obstacle('no-criu', { node: member.name, trouble: member.immobile })];
+}
+
 /** The reason why the member is too small for a job with this value of `--cores`, if it is. */
-export function coresBlockers(member: Pick<Candidate, 'name' | 'cpus'>, cores: Cores | undefined): string[] {
+export function coresObstacles(member: Pick<Candidate, 'name' | 'cpus'>, cores: Cores | undefined): Obstacle[] {
   return hasCores(member, cores)
     ? []
-    : [`not enough CPUs on ${member.name}: --cores reserves ${cores}, it has ${member.cpus}`];
+    : [obstacle('cores', { node: member.name, wanted: `${cores}`, number: member.cpus })];
 }
 
 /** The reasons that concern the member's CPU. */
-export function cpuBlockers(candidate: Pick<Candidate, 'name' | 'self' | 'cpuFlags' | 'xsave'>, need: Need): string[] {
+export function cpuObstacles(
+  candidate: Pick<Candidate, 'name' | 'self' | 'cpuFlags' | 'xsave'>,
+  need: Need,
+): Obstacle[] {
   const { name } = candidate;
   const { adapts, fitsCpus } = need;
   if (adapts !== undefined && canAdapt(need, candidate)) {
     const bar = candidate.self ? undefined : adapts.barred.find(({ kind }) => kind === cpuKind(candidate));
-    if (bar !== undefined) return [`on a CPU like that of ${name}, ${bar.cause}`];
+    if (bar !== undefined) return [obstacle('cpu-failed', { node: name, cause: bar.cause })];
     const forbidden = adapts.code.length === 0 ? undefined : forbiddenCode(need, candidate, adapts.home);
     const found = adapts.code.find(({ trait }) => forbidden?.has(trait));
-    return found === undefined ? [] : [`${findingText(found)}, and the CPU of ${name} ${forbidden?.get(found.trait)}`];
+    if (found === undefined) return [];
+    const difference = forbidden?.get(found.trait) ?? '';
+    return [obstacle('cpu-code', { finding: findingText(found), node: name, difference })];
   }
   if (fitsCpus?.includes(cpuKind(candidate)) === true) return [];
   const missing = missingFeatures(need.cpuFlags, candidate.cpuFlags);
   return [
-    ...(missing.length > 0 ? [`the CPU of ${name} lacks ${missing.slice(0, 4).join(' ')}`] : []),
+    ...(missing.length > 0 ? [obstacle('cpu-features', { node: name, features: missing.slice(0, 4).join(' ') })] : []),
     ...(need.moves && !isSameLayout(need.xsave, candidate.xsave) ? [differentLayout(candidate, need)] : []),
   ];
 }
 
-function differentLayout({ name, xsave }: Pick<Candidate, 'name' | 'xsave'>, need: Need): string {
-  return `the XSAVE layout of ${name} (${layoutText(xsave)}) differs from the job's (${layoutText(need.xsave)})`;
+function differentLayout({ name, xsave }: Pick<Candidate, 'name' | 'xsave'>, need: Need): Obstacle {
+  return obstacle('cpu-layout', { node: name, layout: layoutText(xsave), other: layoutText(need.xsave) });
 }
 
-function lacksMemory({ name, freeBytes }: Candidate, { memoryBytes }: Need): string {
+function lacksMemory({ name, freeBytes }: Candidate, { memoryBytes }: Need): Obstacle {
   const mb = (bytes: number) => Math.round(bytes / 2 ** 20);
-  return `not enough memory on ${name}: ${mb(memoryBytes)} MB are wanted, ${mb(freeBytes)} MB are free`;
+  return obstacle('memory', { node: name, wanted: mb(memoryBytes), free: mb(freeBytes) });
 }
 
 /**
@@ -126,7 +144,7 @@ export function bestCandidates(
   distrusted: (candidate: Candidate) => boolean = () => false,
 ): Candidate[] {
   return places
-    .filter((candidate) => placementBlockers(candidate, need).length === 0)
+    .filter((candidate) => placementObstacles(candidate, need).length === 0)
     .map((candidate) => ({
       candidate,
       last: Number(candidate.pressed === true || distrusted(candidate) || ignoresLimits(candidate, need)),
@@ -141,31 +159,28 @@ function ignoresLimits({ unenforced = [] }: Candidate, { limits = [] }: Need): b
   return limits.some((limit) => unenforced.includes(limit));
 }
 
-/** The pin reason of a job that is locked to its current host. Journals store this text, so it must not change. */
-export const LOCKED = 'locked (--nomig, plumpos lock)';
-
 /**
- * The reasons why a job cannot migrate. Every reason except LOCKED also makes it start at home.
+ * The reasons why a job cannot migrate. Every reason except the lock also makes it start at home.
  * @param used the mounts that the job uses and that are not served
  */
-export function pinnedReasons(
+export function pinnedObstacles(
   spec: Pick<JobSpec, 'user' | 'network'>,
   nomig: boolean,
   used: readonly UnfollowedMount[],
-): string[] {
+): Obstacle[] {
   return [
-    ...(spec.user.uid === 0 ? ["root's programs stay at home"] : []),
-    ...(spec.network === 'host' ? ['--net host: it uses the network of home itself'] : []),
-    ...(nomig ? [LOCKED] : []),
-    ...used.map(usesReason),
+    ...(spec.user.uid === 0 ? [obstacle('root')] : []),
+    ...(spec.network === 'host' ? [obstacle('host-network')] : []),
+    ...(nomig ? [obstacle('locked')] : []),
+    ...used.map(usesObstacle),
   ];
 }
 
-export function usesReason({ path, reason }: UnfollowedMount): string {
-  return `it uses ${path}: ${reason}`;
+export function usesObstacle({ path, reason }: UnfollowedMount): Obstacle {
+  return obstacle('needs-home', { path, cause: reason });
 }
 
 /** Whether the job can never leave home, even if it is unlocked later. */
-export function staysHome(pinned: readonly string[], where: JobOptions['where']): boolean {
-  return pinned.some((reason) => reason !== LOCKED) || (pinned.length > 0 && where === 'home');
+export function staysHome(pinned: readonly Obstacle[], where: JobOptions['where']): boolean {
+  return !pinned.every(isLock) || (pinned.length > 0 && where === 'home');
 }

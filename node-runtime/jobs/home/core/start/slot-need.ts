@@ -1,17 +1,18 @@
 // Decides whether a new job waits for a free CPU, and which members' CPUs it can use.
 import type { CpuBar } from '../../../job/core/job.ts';
-import { architectureBlocker } from '../../../../common/model/cpu/architecture.ts';
+import { architectureObstacle } from '../../../../common/model/cpu/architecture.ts';
 import { hasCores } from '../../../../common/model/job/job-spec.ts';
 import { isLiving, type NodeView } from '../../../../common/model/member/member.ts';
 import { homeRoleBlocker } from '../../../../common/model/member/roles.ts';
-import { sameCpuBlocker } from '../../../../common/model/cpu/same-cpu.ts';
+import { sameCpuObstacle } from '../../../../common/model/cpu/same-cpu.ts';
+import { isLock } from '../../../../common/model/obstacles/obstacle.ts';
 import { avoidedInQueue } from '../batch/batch-bars.ts';
 import { isSentAway } from './constraints.ts';
 import type { SlotNeed } from '../home-deps.ts';
 import type { Uses } from '../home-parts.ts';
 import { maskAllows } from '../job-mask.ts';
 import type { StartRequest } from './new-job.ts';
-import { LOCKED, pinnedReasons } from './placement.ts';
+import { pinnedObstacles } from './placement.ts';
 import { bytesOf } from './start-offers.ts';
 
 type Deps = Uses<'self' | 'members' | 'settings'>;
@@ -25,7 +26,7 @@ export function slotNeedOf(home: Deps, request: StartRequest, bars: () => readon
   const { where } = options;
   // A reservation is worth nothing on busy CPUs, so a job with `--cores` also waits for a member that the user chose.
   if (request.now === true || (where !== 'best' && spec.cores === undefined)) return undefined;
-  const pinned = pinnedReasons(
+  const pinned = pinnedObstacles(
     { user: spec.user, network: hostNetwork ? 'host' : { address: '' } },
     options.nomig,
     used,
@@ -37,12 +38,12 @@ export function slotNeedOf(home: Deps, request: StartRequest, bars: () => readon
     if (!hasCores(member, spec.cores) || (typeof where === 'object' && !where.includes(member.overlay))) return false;
     if (!sentAway && (where === 'home' || pinned.length > 0 || stayHome)) return member.self;
     if (!member.self && homeRoleBlocker(role, member.role) !== undefined) return false;
-    if (options.sameCpu === true && sameCpuBlocker(own, member) !== undefined) return false;
-    return maskAllows(options.mask, member.number) && architectureBlocker(options, member) === undefined;
+    if (options.sameCpu === true && sameCpuObstacle(own, member) !== undefined) return false;
+    return maskAllows(options.mask, member.number) && architectureObstacle(options, member) === undefined;
   };
   const couldTake = (member: NodeView) =>
     isLiving(member) && mayBeOn(member) && member.memoryMB * 2 ** 20 > options.memoryBytes;
-  const isStuck = sentAway && pinned.some((reason) => reason !== LOCKED || spec.cores === undefined);
+  const isStuck = sentAway && pinned.some((pin) => !isLock(pin) || spec.cores === undefined);
   if (isStuck || !home.members().some(couldTake)) return undefined;
   const isAvoided = avoidedInQueue(bars, () => home.members().filter(couldTake));
   return {

@@ -5,12 +5,13 @@ import { hasEnded } from '../../../job/core/job-state.ts';
 import { UNKNOWN_LAYOUT } from '../../../../common/model/cpu/cpu-compatibility.ts';
 import { controllersOf } from '../../../../common/model/job/guest.ts';
 import { isLiving } from '../../../../common/model/member/member.ts';
+import { isLock, textsOf } from '../../../../common/model/obstacles/obstacle.ts';
 import { barOn, withoutBarred } from '../batch/batch-bars.ts';
 import { suitableMB } from '../batch/batch-lesson.ts';
-import { isSentAway, mayBeOn, unlikeCpuReasons } from './constraints.ts';
+import { isSentAway, mayBeOn, unlikeCpuObstacles } from './constraints.ts';
 import type { CpuSlot } from '../home-deps.ts';
 import type { Uses } from '../home-parts.ts';
-import { bestCandidates, type Candidate, coresBlockers, LOCKED, placementBlockers } from './placement.ts';
+import { bestCandidates, type Candidate, coresObstacles, placementObstacles } from './placement.ts';
 
 /** The memory that is reserved for a job without `--mem`, and the minimum otherwise. */
 const DEFAULT_MEMORY_BYTES = 16 * 2 ** 20;
@@ -117,31 +118,33 @@ function startsAtHome({ settings }: OfferDeps, { options, pinned }: Job): boolea
 function orderCandidates(home: OfferDeps, job: Job, places: readonly Candidate[], refusals: string[]): Candidate[] {
   const { cores } = job.options;
   const own = places.filter((candidate) => candidate.self);
-  const tooFew = own.flatMap((candidate) => coresBlockers(candidate, cores));
+  const tooFew = own.flatMap((candidate) => coresObstacles(candidate, cores));
   const self = tooFew.length === 0 ? own : [];
   const program = { program: job.options, cores, limits: controllersOf(job.spec.limits) };
   const need = { memoryBytes: bytesOf(job), cpuFlags: [], xsave: UNKNOWN_LAYOUT, moves: false, ...program };
   const named = places.filter(({ overlay }) => mayBeOn(home, job, overlay));
   const distrusted = ({ overlay }: Candidate) => home.balance?.allows(overlay) === false;
   if (isSentAway(home, job)) {
-    const bound = job.pinned.filter((reason) => reason !== LOCKED);
+    const bound = job.pinned.filter((pin) => !isLock(pin));
     if (bound.length > 0 && !named.every((candidate) => candidate.self)) {
-      refusals.push(...bound);
+      refusals.push(...textsOf(bound));
       return [];
     }
     const best = bestCandidates(named, need, home.random, distrusted);
-    refusals.push(...named.flatMap((candidate) => placementBlockers(candidate, need)));
-    const unlike = unlikeCpuReasons(home, job);
-    refusals.push(...unlike);
+    refusals.push(...named.flatMap((candidate) => textsOf(placementObstacles(candidate, need))));
+    const unlike = unlikeCpuObstacles(home, job);
+    refusals.push(...textsOf(unlike));
     if (named.length === 0 && unlike.length === 0) refusals.push('none of the requested members is available');
     return best;
   }
-  refusals.push(...tooFew);
+  refusals.push(...textsOf(tooFew));
   if (startsAtHome(home, job)) return self;
   const best = bestCandidates(named, need, home.random, distrusted);
   if (best.length === 0)
     refusals.push(
-      ...named.filter((candidate) => !candidate.self).flatMap((candidate) => placementBlockers(candidate, need)),
+      ...named
+        .filter((candidate) => !candidate.self)
+        .flatMap((candidate) => textsOf(placementObstacles(candidate, need))),
     );
   return best.some((candidate) => candidate.self) ? best : [...best, ...self];
 }

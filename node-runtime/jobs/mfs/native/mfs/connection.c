@@ -42,7 +42,7 @@ struct connection *connection_at(size_t index)
 	return index < count ? connections[index] : NULL;
 }
 
-/* The mark keeps the job from migrating to a member without /mfs (jobs/host/files/mfs-blockers.ts). */
+/* The mark keeps the job from migrating to a member without /mfs (jobs/host/files/mfs-obstacles.ts). */
 static void mark_job(const char *job)
 {
 	char path[128];

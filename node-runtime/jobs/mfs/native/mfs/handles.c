@@ -16,7 +16,7 @@ static int has_locks(const struct connection *connection)
 	return handle != NULL;
 }
 
-/* The mark keeps the job on this host (jobs/host/files/mfs-blockers.ts). */
+/* The mark keeps the job on this host (jobs/host/files/mfs-obstacles.ts). */
 static void update_mark(const char *job)
 {
 	char path[128];

@@ -8,7 +8,7 @@ extern unsigned long line_number;
 /* Reports the failure to the agent. */
 _Noreturn void fail(const char *operation, int error);
 
-/* Like fail, for state that cannot be copied and that only a frozen process shows. */
+/* Like fail, for state that cannot be copied. The reason is a key of FROZEN_KINDS in capture-kinds.ts. */
 _Noreturn void refuse(const char *reason);
 
 /* Fails if `result` is a negated errno, and returns it otherwise. */

@@ -66,7 +66,7 @@ static void add_thread(struct process *process, pid_t tid, const struct sleep *b
 	struct task *task = &process->originals[process->thread_count++];
 	task_load(task, tid, &process->original);
 	if (task->regs.cs != CODE_SEGMENT_64)
-		refuse("a thread runs 32-bit code");
+		refuse("32-bit-thread");
 	abort_restartable_sequence(task);
 	struct stopped_thread thread = { tid, task->regs, map_in_task, task };
 	continue_wait(&thread, before);
@@ -76,7 +76,7 @@ static void add_thread(struct process *process, pid_t tid, const struct sleep *b
 		fail("registers", errno);
 	if (syscall(SYS_kcmp, process->pid, tid, KCMP_FILES, 0, 0) != 0 ||
 	    syscall(SYS_kcmp, process->pid, tid, KCMP_FS, 0, 0) != 0)
-		refuse("a thread has descriptors or a directory of its own");
+		refuse("thread-tables");
 }
 
 /* An id can be reused until its thread is seized. */

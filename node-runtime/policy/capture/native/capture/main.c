@@ -16,7 +16,7 @@
  * - prepare =JOURNAL =MARK =DEPUTY =VARIABLE =NAME =ARGUMENT…: stores what `commit` needs.
  * - commit: hands over, prints `ok` and exits.
  * - abort: exits, so that the originals resume.
- * After a failure it prints `failed LINE TEXT` or `refused REASON`, and exits. If the input ends after `prepare`, the agent
+ * After a failure it prints `failed LINE TEXT` or `refused KIND`, and exits. If the input ends after `prepare`, the agent
  * has died, and it commits if the file JOURNAL contains MARK.
  */
 #define _GNU_SOURCE

@@ -39,7 +39,7 @@ void memory_reset(struct process *process, char *path, uint64_t spare)
 	uint64_t start = copy->specials[0].start, end = copy->specials[last].end;
 	if (original->special_count != copy->special_count ||
 	    original->specials[last].end - original->specials[0].start != end - start)
-		refuse("its vDSO has been changed");
+		refuse("changed-vdso");
 	must(task_call(task, SYS_munmap, 0, start), "munmap");
 	if (end < END_OF_USER_SPACE)
 		must(task_call(task, SYS_munmap, end, END_OF_USER_SPACE - end), "munmap");

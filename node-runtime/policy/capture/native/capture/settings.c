@@ -31,9 +31,9 @@ void settings_copy_process(struct task *from, struct task *to)
 {
 	uint64_t scratch = from->space->scratch;
 	if (task_call(from, SYS_prctl, GET_MDWE) > 0)
-		refuse("it has forbidden itself executable memory (PR_SET_MDWE)");
+		refuse("no-executable-memory");
 	if ((int)task_call(from, SYS_modify_ldt, 0, scratch, 8) > 0)
-		refuse("it has a segment table of its own (modify_ldt)");
+		refuse("segment-table");
 	if (option_of(from, PR_GET_CHILD_SUBREAPER) != 0)
 		must(task_call(to, SYS_prctl, PR_SET_CHILD_SUBREAPER, 1), "PR_SET_CHILD_SUBREAPER");
 	if (task_call(from, SYS_prctl, PR_GET_THP_DISABLE) > 0)
@@ -49,9 +49,9 @@ void settings_copy_thread(const struct process *process, struct task *from, stru
 	uint64_t personality = (uint64_t)must(task_call(from, SYS_personality, 0xffffffff), "personality");
 	uint64_t on_death = (uint64_t)option_of(from, PR_GET_PDEATHSIG);
 	if (option_of(from, PR_GET_TSC) == PR_TSC_SIGSEGV)
-		refuse("it has forbidden itself the time stamp counter (PR_SET_TSC)");
+		refuse("no-time-stamps");
 	if (on_death != 0 && process->is_child_of_thread)
-		refuse("a child gets a signal when the thread that has started it exits");
+		refuse("parent-death-signal");
 	must(task_call(to, SYS_personality, personality), "personality");
 	must(task_call(to, SYS_prctl, PR_SET_PDEATHSIG, on_death), "PR_SET_PDEATHSIG");
 }

@@ -78,7 +78,7 @@ void sockets_copy_state(struct process *process, int from, int to)
 	int locks = number_of(source, BUFFER_LOCKS);
 	struct pollfd events = { .fd = source, .events = POLLPRI };
 	if (poll(&events, 1, 0) > 0 && events.revents & (POLLERR | POLLPRI))
-		refuse("a socket has an error or urgent data that it has not read yet");
+		refuse("socket-error");
 	for (size_t i = 0; i < sizeof OPTIONS / sizeof OPTIONS[0]; i++)
 		copy_option(source, target, OPTIONS[i]);
 	if (locks & SEND_LOCK)

@@ -2,7 +2,7 @@
 import test from 'ava';
 import { decodeCpuid } from '#runtime/system/linux/cpuid.ts';
 import { type CpuModel, type CpuVendor, UNKNOWN_MODEL } from '#runtime/common/model/cpu/cpu-model.ts';
-import { sameCpuBlocker } from '#runtime/common/model/cpu/same-cpu.ts';
+import { sameCpuObstacle } from '#runtime/common/model/cpu/same-cpu.ts';
 import { type CpuName, realCpu } from '../../../../helpers/common/real-cpus.ts';
 
 interface Cpu {
@@ -15,7 +15,7 @@ function cpu(features: CpuName, vendor: CpuVendor, family: number, model: number
 }
 
 function reason(home: Cpu, member: Cpu): string {
-  return sameCpuBlocker({ ...home, name: 'head', overlay: 'a' }, { ...member, name: 'n1', overlay: 'b' }) ?? '';
+  return sameCpuObstacle({ ...home, name: 'head', overlay: 'a' }, { ...member, name: 'n1', overlay: 'b' })?.text ?? '';
 }
 
 const HASWELL = cpu('haswell', 'Intel', 6, 0x3c, 256);
@@ -50,7 +50,7 @@ test('an unknown CPU is like no other, but a job can always run at home', (t) =>
   t.is(reason(HASWELL, unknown), '--same-cpu: the CPU of n1 is unknown');
   t.is(reason(unknown, unknown), '--same-cpu: the CPU of its home is unknown');
   const home = { ...unknown, name: 'head', overlay: 'a' };
-  t.is(sameCpuBlocker(home, home), undefined);
+  t.is(sameCpuObstacle(home, home), undefined);
 });
 
 test('a member announces the vendor and model that /proc/cpuinfo shows', (t) => {

@@ -6,7 +6,6 @@ import {
   decodeGuestView,
   decodeReservation,
   decodeQuiesceRecord,
-  decodeReasons,
   decodeStarted,
 } from '#runtime/common/model/job/guest.ts';
 import { decodeJobSpec, decodeFileAccess } from '#runtime/common/model/job/job-spec.ts';
@@ -67,7 +66,6 @@ test('guest references, reservations and dump records are decoded strictly', (t)
   const view = { ref, uid: 1000, state: 'running', command: 'awk', ...usage };
   t.deepEqual(decodeGuestView(clone(view), 'view'), view as never);
   t.throws(() => decodeGuestView({ ...view, state: 'asleep' }, 'view'), { code: 'PLUMP_PROTOCOL' });
-  t.deepEqual(decodeReasons(['cantmove: io_uring'], 'reasons'), ['cantmove: io_uring']);
   t.deepEqual(decodeStarted({ exec: 2, text: 'No such file' }, 'started'), { exec: 2, text: 'No such file' });
 });
 

@@ -1,9 +1,10 @@
 // Which migrations between real CPUs are allowed: by default, with `--cpu-level` and with `--cpu-baseline`.
 import test from 'ava';
 import type { CpuLevel } from '#builder/plan/cpu-level.ts';
+import { textsOf } from '#runtime/common/model/obstacles/obstacle.ts';
 import { withCpuTypes } from '#runtime/common/model/cpu/cpu-types.ts';
 import { baselineFeatures, withBaselineTunables } from '#runtime/jobs/home/core/start/cpu-baseline.ts';
-import { cpuBlockers, placementBlockers } from '#runtime/jobs/home/core/start/placement.ts';
+import { cpuObstacles, placementObstacles } from '#runtime/jobs/home/core/start/placement.ts';
 import { decodeCpuid } from '#runtime/system/linux/cpuid.ts';
 import { registerTrouble } from '#runtime/common/model/cpu/cpu-compatibility.ts';
 import type { CodeTrait } from '#runtime/common/model/cpu/cpu-rules.ts';
@@ -18,7 +19,7 @@ function node(name: CpuName, level?: CpuLevel): NodeView {
 
 function blockers(from: NodeView, to: NodeView, cpuFlags = from.cpuFlags): string[] {
   const place = { ...to, closed: undefined, immobile: undefined, runnable: 0, freeBytes: 1 };
-  return placementBlockers(place, { memoryBytes: 0, cpuFlags, xsave: from.xsave, moves: true });
+  return textsOf(placementObstacles(place, { memoryBytes: 0, cpuFlags, xsave: from.xsave, moves: true }));
 }
 
 function allowedDirections(level: CpuLevel | undefined, hasBaseline: boolean): number {
@@ -46,7 +47,7 @@ function adaptedDirections(traits: readonly CodeTrait[]): number {
   const code = traits.map((trait) => ({ trait, file: '' }));
   return nodes.flatMap((home) => {
     const need = { ...home, memoryBytes: 0, moves: true, adapts: { home, code, barred: [] } };
-    return nodes.filter((to) => to !== home && cpuBlockers(to, need).length === 0);
+    return nodes.filter((to) => to !== home && cpuObstacles(to, need).length === 0);
   }).length;
 }
 

@@ -1,5 +1,6 @@
 import test from 'ava';
-import { type ResourceTraits, reasonsToStay, type TaskTraits } from '#runtime/jobs/host/core/eligibility.ts';
+import { obstacle, textsOf } from '#runtime/common/model/obstacles/obstacle.ts';
+import { type ResourceTraits, obstaclesOfTasks, type TaskTraits } from '#runtime/jobs/host/core/eligibility.ts';
 import { imagesDoNotFit, mayRunAway, refusal } from '#runtime/jobs/host/core/host-rules.ts';
 import { jobSpec } from '../../../../helpers/jobs/job-spec.ts';
 
@@ -19,7 +20,7 @@ const task: TaskTraits = {
   ],
   refused: [],
 };
-const reasons = (change: Partial<TaskTraits>) => reasonsToStay([task, { ...task, ...change }], 'user:[1]');
+const reasons = (change: Partial<TaskTraits>) => textsOf(obstaclesOfTasks([task, { ...task, ...change }], 'user:[1]'));
 
 test('an ordinary program can migrate', (t) => {
   t.deepEqual(reasons({}), []);
@@ -46,13 +47,14 @@ test('each obstacle to migration is reported with the name and PID of its task',
     ],
     [{ tracer: 'gdb' }, 'ptrace: gdb traces it'],
     [{ userNamespace: 'user:[2]' }, 'nested user namespace'],
+    [{ userNamespace: 'user:[2]', held: [{ target: '/dev/null', elsewhere: 'outside' }] }, 'nested user namespace'],
     [{ cwd: '/home/alice/gone (deleted)' }, 'its directory /home/alice/gone was deleted'],
     [{ held: paths('/dev/snd/pcmC0D0p') }, 'device /dev/snd/pcmC0D0p'],
     [{ held: paths('/dev/mqueue/q') }, 'POSIX mqueue /q'],
     [{ held: [{ target: '/q', elsewhere: 'mqueue' }] }, 'POSIX mqueue /q'],
     [{ held: [{ target: '/var/log/x', elsewhere: 'outside' }] }, '/var/log/x was opened outside the job'],
     [
-      { refused: ['/usr/bin/secret could not be opened again by its user'] },
+      { refused: [obstacle('denied-file', { path: '/usr/bin/secret' })] },
       '/usr/bin/secret could not be opened again by its user',
     ],
   ];
@@ -64,15 +66,15 @@ test('a host refuses a reservation that exceeds its memory or needs a missing CP
   const host = { availableBytes: 200 * 2 ** 20, totalBytes: 256 * 2 ** 20, cpuFlags: ['sse2', 'avx'] };
   const want = { token: '', uid: 1, memoryBytes: 100 * 2 ** 20, imageBytes: 0, cpuFlags: ['sse2'] };
   t.is(refusal(want, 0, host), undefined);
-  t.regex(refusal(want, 100 * 2 ** 20, host) ?? '', /not enough memory: 100 MB are wanted, 52 MB are free/);
-  t.regex(refusal({ ...want, cpuFlags: ['avx', 'avx2'] }, 0, host) ?? '', /CPU lacks avx2/);
+  t.regex(refusal(want, 100 * 2 ** 20, host)?.text ?? '', /not enough memory: 100 MB are wanted, 52 MB are free/);
+  t.regex(refusal({ ...want, cpuFlags: ['avx', 'avx2'] }, 0, host)?.text ?? '', /CPU lacks avx2/);
 });
 
 test('a host with 64 MB takes a small job, and still keeps some memory for itself', (t) => {
   const host = { availableBytes: 30 * 2 ** 20, totalBytes: 56 * 2 ** 20, cpuFlags: [] };
   const want = (mb: number) => ({ token: '', uid: 1, memoryBytes: mb * 2 ** 20, imageBytes: 0, cpuFlags: [] });
   t.is(refusal(want(16), 0, host), undefined);
-  t.is(refusal(want(28), 0, host), 'not enough memory: 28 MB are wanted, 23 MB are free');
+  t.is(refusal(want(28), 0, host)?.text, 'not enough memory: 28 MB are wanted, 23 MB are free');
 });
 
 test('a dump is refused in advance if the source lacks memory for the images', (t) => {
@@ -80,7 +82,7 @@ test('a dump is refused in advance if the source lacks memory for the images', (
   t.is(imagesDoNotFit(100 * mb, 0, 120 * mb), undefined);
   t.is(imagesDoNotFit(10 * mb, 0, 30 * mb), undefined, 'a nearly full host can still dump a small guest');
   const sentence = 'not enough memory on its own host for its images: 612 MB are wanted, 300 MB are free';
-  t.is(imagesDoNotFit(600 * mb, 100 * mb, 400 * mb), sentence);
+  t.is(imagesDoNotFit(600 * mb, 100 * mb, 400 * mb)?.text, sentence);
 });
 
 test("a guest may not use its host's files or network, run as root or use real-time scheduling", (t) => {

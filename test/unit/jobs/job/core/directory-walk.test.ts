@@ -1,8 +1,8 @@
 // Tests which command lines count as a walk that stays on one file system.
 import test from 'ava';
-import { closingWalkReason } from '#runtime/jobs/job/core/directory-walk.ts';
+import { closingWalkObstacle } from '#runtime/jobs/job/core/directory-walk.ts';
 
-const reasonFor = (line: string, argv = line.split(' ')) => closingWalkReason(argv[0] ?? '', argv);
+const reasonFor = (line: string, argv = line.split(' ')) => closingWalkObstacle(argv[0] ?? '', argv)?.text;
 
 test('cp and rsync stay where they are if any spelling of -x is among their options', (t) => {
   for (const line of [

@@ -1,8 +1,13 @@
 // A job that its guard holds on an older CPU, in a simulated cluster.
 import test from 'ava';
+import { obstacle } from '#runtime/common/model/obstacles/obstacle.ts';
+import { Refusal } from '#runtime/common/model/obstacles/refusal.ts';
 import { endOf } from '#runtime/jobs/job/core/job-state.ts';
 import type { Hold } from '#runtime/common/model/job/guest.ts';
 import { MoveRoom } from '../../../../../helpers/jobs/move-room/move-room.ts';
+
+/** Any other refusal ends even a busy job after an hour. */
+const BEYOND_PATIENCE_MS = 4_000_000;
 
 /** A job on n1 has met an illegal instruction. n1 and n2 lack a feature of home. */
 async function heldJob(program = {}, urgency: Hold['urgency'] = 'needed') {
@@ -27,12 +32,24 @@ test('a held job comes home, and does not go to that kind of CPU again', async (
 test('a held job waits for as long as its home has no memory for it', async (t) => {
   const { room, guest, places } = await heldJob();
   room.member('home').place = { freeBytes: 0 };
-  await room.clock.passGently(120_000);
+  await room.clock.passGently(BEYOND_PATIENCE_MS);
   t.deepEqual([places(), guest.hold?.reason], [['n1'], 'instruction']);
   room.member('home').place = {};
   await room.clock.passGently(20_000);
   t.deepEqual(places(), ['home']);
 });
+
+for (const [outcome, member, step, kind, status] of [
+  ['waits while its home refuses the memory for it', 'home', 'reserve', 'target-memory', undefined],
+  ['fails if its own host lacks the memory for its dump', 'n1', 'dump', 'source-memory', 132],
+])
+  test(`an idle held job ${outcome}`, async (t) => {
+    const { room, job } = await heldJob();
+    room.member('n1').host.starves = true;
+    room.member(member).host[step] = () => Promise.reject(new Refusal([obstacle(kind, { wanted: 2, free: 1 })]));
+    await room.clock.passGently(120_000);
+    t.is(endOf(job)?.status, status);
+  });
 
 test('a job that cannot go on and cannot migrate is tried while it computes, and then fails with the reason', async (t) => {
   const { room, job, places } = await heldJob({ argv: ['io_uring'] });

@@ -1,10 +1,11 @@
 // The reasons why a member cannot take a job, and why a job is pinned to its home.
 import test from 'ava';
+import { obstacle, textsOf } from '#runtime/common/model/obstacles/obstacle.ts';
 import { criuTrouble } from '#runtime/common/model/member/criu-trouble.ts';
 import {
-  placementBlockers,
+  placementObstacles,
   type Candidate,
-  pinnedReasons,
+  pinnedObstacles,
   staysHome,
 } from '#runtime/jobs/home/core/start/placement.ts';
 import { jobSpec } from '../../../../../helpers/jobs/job-spec.ts';
@@ -24,20 +25,23 @@ const place: Candidate = {
 };
 const need = { memoryBytes: 64 * MB, cpuFlags: ['sse2'], xsave: place.xsave, moves: true };
 
+const placementTexts = (...args) => textsOf(placementObstacles(...args));
+const pinnedTexts = (...args) => textsOf(pinnedObstacles(...args));
+
 test('each placement blocker names the member and what it lacks', (t) => {
-  t.deepEqual(placementBlockers(place, need), []);
-  t.deepEqual(placementBlockers(place, { ...need, cpuFlags: ['avx', 'avx2', 'bmi2', 'sse2'] }), [
+  t.deepEqual(placementTexts(place, need), []);
+  t.deepEqual(placementTexts(place, { ...need, cpuFlags: ['avx', 'avx2', 'bmi2', 'sse2'] }), [
     'the CPU of n2 lacks avx2 bmi2',
   ]);
-  t.deepEqual(placementBlockers(place, { ...need, memoryBytes: 101 * MB }), [
+  t.deepEqual(placementTexts(place, { ...need, memoryBytes: 101 * MB }), [
     'not enough memory on n2: 101 MB are wanted, 100 MB are free',
   ]);
   const immobile = criuTrouble({ criu: '' });
-  t.deepEqual(placementBlockers({ ...place, immobile }, need), ['n2 has no CRIU that works there']);
-  t.deepEqual(placementBlockers({ ...place, immobile }, { ...need, moves: false }), [], 'a start needs no CRIU');
-  t.deepEqual(placementBlockers({ ...place, closed: 'takes no guests' }, need), ['n2 takes no guests']);
+  t.deepEqual(placementTexts({ ...place, immobile }, need), ['n2 has no CRIU that works there']);
+  t.deepEqual(placementTexts({ ...place, immobile }, { ...need, moves: false }), [], 'a start needs no CRIU');
+  t.deepEqual(placementTexts({ ...place, closed: 'takes no guests' }, need), ['n2 takes no guests']);
   t.deepEqual(
-    placementBlockers({ ...place, closed: 'takes no guests', self: true }, need),
+    placementTexts({ ...place, closed: 'takes no guests', self: true }, need),
     [],
     'a member always takes its own jobs',
   );
@@ -46,23 +50,21 @@ test('each placement blocker names the member and what it lacks', (t) => {
 test('the reasons that pin a job are determined at its start', (t) => {
   const spec = jobSpec();
   const groups = Array.from({ length: 17 }, (_, index) => 2000 + index);
-  t.deepEqual(pinnedReasons(spec, false, []), []);
-  t.deepEqual(pinnedReasons(spec, true, []), ['locked (--nomig, plumpos lock)']);
-  t.deepEqual(pinnedReasons({ ...spec, network: 'host' }, false, []), [
-    '--net host: it uses the network of home itself',
-  ]);
+  t.deepEqual(pinnedTexts(spec, false, []), []);
+  t.deepEqual(pinnedTexts(spec, true, []), ['locked (--nomig, plumpos lock)']);
+  t.deepEqual(pinnedTexts({ ...spec, network: 'host' }, false, []), ['--net host: it uses the network of home itself']);
   const drive = { path: '/home/alice/drive', reason: 'it is not listed' };
-  t.deepEqual(pinnedReasons(spec, false, [drive]), ['it uses /home/alice/drive: it is not listed']);
-  t.deepEqual(pinnedReasons({ ...spec, user: { uid: 0, gid: 0, groups: [] } }, false, []), [
+  t.deepEqual(pinnedTexts(spec, false, [drive]), ['it uses /home/alice/drive: it is not listed']);
+  t.deepEqual(pinnedTexts({ ...spec, user: { uid: 0, gid: 0, groups: [] } }, false, []), [
     "root's programs stay at home",
   ]);
-  t.deepEqual(pinnedReasons({ ...spec, user: { uid: 1000, gid: 1, groups } }, false, []), []);
+  t.deepEqual(pinnedTexts({ ...spec, user: { uid: 1000, gid: 1, groups } }, false, []), []);
 });
 
 test('a job stays at home if it cannot leave or was locked there, but a lock alone does not keep it home', (t) => {
-  const drive = 'it uses /home/alice/drive: it is not listed';
+  const drive = obstacle('needs-home', { path: '/home/alice/drive', cause: 'it is not listed' });
   t.true(staysHome([drive], 'best'));
-  t.true(staysHome(['locked (--nomig, plumpos lock)'], 'home'));
-  t.false(staysHome(['locked (--nomig, plumpos lock)'], ['fd00::2']));
+  t.true(staysHome([obstacle('locked')], 'home'));
+  t.false(staysHome([obstacle('locked')], ['fd00::2']));
   t.false(staysHome([], 'home'));
 });

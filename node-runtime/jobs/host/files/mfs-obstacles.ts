@@ -7,6 +7,7 @@ import { readDescriptors, readHeldPaths } from '../../../system/linux/process/ta
 import type { Reservation } from '../../../common/model/job/guest.ts';
 import type { GuestPaths } from '../../../common/model/job/guest-paths.ts';
 import { isInMfs, MFS } from '../../../common/model/mfs.ts';
+import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import type { Holder } from '../source/refused-files.ts';
 
 const DELETED = / \(deleted\)$/;
@@ -18,13 +19,13 @@ const MINOR_BITS = 20;
  * Returns the reasons for one task. Call it after its files have been looked up again, because only that tells the
  * kernel that another member has replaced or removed one.
  */
-export function mfsBlockers({ pid, resources }: Holder): string[] {
+export function mfsObstacles({ pid, resources }: Holder): Obstacle[] {
   const usesMfs = resources.some(({ target }) => isInMfs(target));
   const deleted = (usesMfs ? readHeldPaths(pid) : []).filter((path) => isInMfs(path) && DELETED.test(path));
   const watches = resources.some(({ target }) => target === INOTIFY) && watchesMfs(pid);
   return [
-    ...deleted.map((path) => `${path.replace(DELETED, '')} was deleted or replaced, so no other member can open it`),
-    ...(watches ? ['an inotify watch in /mfs'] : []),
+    ...deleted.map((path) => obstacle('mfs-deleted', { path: path.replace(DELETED, '') })),
+    ...(watches ? [obstacle('mfs-watch')] : []),
   ];
 }
 
@@ -34,14 +35,14 @@ export function usesMfs({ paths }: { readonly paths: GuestPaths }): boolean {
 }
 
 /** CRIU would drop such a lock silently. jobs/mfs/native/mfs/handles.c keeps this file while a locked file is open. */
-export function mfsLockBlockers({ paths }: { readonly paths: GuestPaths }): string[] {
-  return existsSync(`${paths.folder}/locks-mfs`) ? ['it has locked a file in /mfs, and still has it open'] : [];
+export function mfsLockObstacles({ paths }: { readonly paths: GuestPaths }): Obstacle[] {
+  return existsSync(`${paths.folder}/locks-mfs`) ? [obstacle('mfs-lock')] : [];
 }
 
 /** Returns the reason why this member cannot take a job that uses /mfs, or undefined. */
-export function mfsRefusal(want: Reservation): string | undefined {
+export function mfsRefusal(want: Reservation): Obstacle | undefined {
   const isMissing = want.usesMfs === true && !mountsAtMfs().some(({ isOurs }) => isOurs);
-  return isMissing ? 'the job uses /mfs, which the target does not have' : undefined;
+  return isMissing ? obstacle('target-mfs') : undefined;
 }
 
 function watchesMfs(pid: number): boolean {

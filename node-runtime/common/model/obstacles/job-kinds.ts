@@ -1,0 +1,75 @@
+// The obstacles that keep a job from every member. Many of them also keep an ordinary process from being captured.
+import { GHOST_LIMIT_MB } from '../job/job-spec.ts';
+import { type KindRow, TRY_AGAIN } from './kind.ts';
+
+const AFTER_CLOSE = 'try again when the program has closed it';
+const START_THERE = "start it where it should run, with 'plumpos run --on NODE'";
+
+/** Journals store these by their texts, which therefore must not change. */
+export const PIN_KINDS = {
+  locked: { text: 'locked (--nomig, plumpos lock)', remedy: "use 'plumpos unlock PID', or start it without --nomig" },
+  root: { text: "root's programs stay at home", remedy: 'start it as an ordinary user' },
+  'host-network': {
+    text: '--net host: it uses the network of home itself',
+    remedy: 'leave out --net host, and use --publish for its ports',
+  },
+  'outer-job': { text: 'it has started jobs of its own, whose deputies run inside it' },
+  'needs-home': { text: 'it uses {path}: {cause}' },
+} as const satisfies Record<string, KindRow>;
+
+export const JOB_KINDS = {
+  ...PIN_KINDS,
+  traced: { text: 'ptrace: {program} traces it', remedy: 'detach the debugger' },
+  'user-namespace': { text: 'nested user namespace', remedy: START_THERE },
+  'huge-pages': { text: 'huge pages', remedy: "turn off the program's use of MAP_HUGETLB" },
+  'secret-memory': { text: 'secret memory (memfd_secret)', remedy: START_THERE },
+  'message-queue': { text: 'POSIX mqueue {name}', remedy: START_THERE },
+  pidfd: {
+    text: 'it watches another process through a pidfd',
+    passes: 'often',
+    remedy: 'try again when it runs no other program',
+  },
+  'kernel-object': { text: '{name}', remedy: 'turn off the feature of the program that uses this part of the kernel' },
+  device: { text: 'device {path}', remedy: AFTER_CLOSE },
+
+  'directory-walk': { text: 'it is in the middle of reading the directory {path}', passes: 'often', remedy: TRY_AGAIN },
+  'one-file-system': {
+    text: '{program} -x would skip directories after a migration',
+    passes: 'often',
+    remedy: 'try again after the copy',
+  },
+  'directory-lock': { text: 'its flock on {path} would not hold on another member', remedy: 'lock a file instead' },
+  'wal-database': {
+    text: 'the SQLite database {path} is open in WAL mode',
+    remedy: "switch the database to 'PRAGMA journal_mode=DELETE'",
+  },
+  'deleted-directory': { text: 'its directory {path} was deleted', remedy: 'start it in a directory that stays' },
+  'deleted-large': { text: `{path} was deleted and holds more than ${GHOST_LIMIT_MB} MB`, remedy: AFTER_CLOSE },
+  'deleted-link': { text: '{path} was deleted, but the file has another name', remedy: AFTER_CLOSE },
+  'missing-file': { text: '{path} no longer exists', remedy: AFTER_CLOSE },
+  'denied-file': {
+    text: '{path} could not be opened again by its user',
+    remedy: 'give the user access to it and to the directories above it',
+  },
+  'failing-file': { text: '{path} could not be opened again by its user ({error})', remedy: AFTER_CLOSE },
+  'outside-file': { text: '{path} was opened outside the job', remedy: AFTER_CLOSE },
+  'unmounted-disk': { text: 'it uses {path}, which home has unmounted', remedy: AFTER_CLOSE },
+  'mfs-deleted': { text: '{path} was deleted or replaced, so no other member can open it', remedy: AFTER_CLOSE },
+  'mfs-watch': { text: 'an inotify watch in /mfs', remedy: AFTER_CLOSE },
+  'mfs-lock': { text: 'it has locked a file in /mfs, and still has it open', remedy: AFTER_CLOSE },
+
+  'two-way-pipe': { text: 'an unnamed pipe that is open in both directions', remedy: 'use a FIFO instead' },
+  'outside-socket': { text: 'unix socket connected to {path} outside the job', remedy: AFTER_CLOSE },
+  'socket-protocol': { text: '{protocol} socket', remedy: 'use TCP or UDP; for Go, set GODEBUG=multipathtcp=0' },
+  'unread-reset': {
+    text: 'a connection has been reset, and the program has not read that yet',
+    passes: 'often',
+    remedy: TRY_AGAIN,
+  },
+  'batch-call': { text: 'it is in the middle of {call}', passes: 'often', remedy: TRY_AGAIN },
+  // The job itself may be what fills its host, so waiting need not help.
+  'source-memory': {
+    text: 'not enough memory on its own host for its images: {wanted} MB are wanted, {free} MB are free',
+    remedy: 'move other jobs off its host first',
+  },
+} as const satisfies Record<string, KindRow>;

@@ -1,0 +1,17 @@
+// What the table of obstacles says about each kind.
+
+export interface KindRow {
+  /** The reason that users read. `{name}` stands for a value of the single case. */
+  readonly text: string;
+  /**
+   * `surely`: it passes by itself, even while the job stands still, so a job that must move waits without a limit.
+   * `often`: it tends to pass while the program runs on. Without this field, it lasts until somebody acts.
+   */
+  readonly passes?: 'surely' | 'often';
+  /** What the user can do, if anything. */
+  readonly remedy?: string;
+}
+
+/** The remedy for what a job either can migrate with, or does not get in the first place. */
+export const USE_RUN = "it can migrate if you start it with 'plumpos run'";
+export const TRY_AGAIN = 'try again in a moment';
