@@ -56,6 +56,7 @@ test.serial("neither bob nor root on a node that runs no job of alice's can read
 
 test.serial('a deleted, replaced, locked or watched file in /mfs keeps a job on its host', async (t) => {
   const { stdout, stderr } = await runMfsScript(lab, 'refused.sh');
+  t.regex(stdout, /^plumpos: cantmove: it has locked [^;]*; [^;]* replaced, [^;]*\(and \d+ more\); an inotify watch/m);
   for (const name of ['deleted', 'replaced'])
     t.regex(stdout, new RegExp(`cantmove: /mfs/n1/scratch/${name} was deleted or replaced`), stderr);
   t.regex(stdout, /cantmove: it has locked a file in \/mfs/);
