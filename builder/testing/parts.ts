@@ -33,7 +33,7 @@ export const NATIVE_PARTS: readonly Part[] = [
   part('aborts', 'cluster', 'partitions, failed restores, forged images'),
   part('faults', 'cluster', 'power cuts during migrations'),
   part('races', 'cluster', 'jobs move while they fork, exec and replace files (needs root)'),
-  part('zdtm', 'cluster', "CRIU's tests of kernel state pass after a capture and a migration"),
+  part('zdtm', 'cluster', "CRIU's tests of kernel state survive a capture and a move, or are refused as unsupported"),
   part('zdtm-memory', 'cluster', "the same for CRIU's tests of memory mappings"),
   part('zdtm-files', 'cluster', "the same for CRIU's tests of deleted files, locks, socket pairs and timers"),
   part('web', 'cluster', 'a job is dragged in the web page; history; ctl --on'),

@@ -1,4 +1,4 @@
-// CRIU's zdtm tests of deleted files, locks, socket pairs and timers pass after a capture and a migration.
+// CRIU's zdtm tests of deleted files, locks, socket pairs and timers. Twelve are not supported, and are refused.
 import { testZdtm } from '../../helpers/policy/zdtm-tests.ts';
 
 const MOVED = `child_subreaper_existing_child dumpable01 fd fifo-ghost file_attr file_locks00 file_locks05 link10

@@ -36,7 +36,7 @@ export function testZdtmIn(lab: LabUnderTest, moved: readonly string[], refused:
     });
 
   for (const [name, reason] of Object.entries(refused))
-    test.serial(`zdtm's ${name} is refused with the reason, and passes at home`, async (t) => {
+    test.serial(`zdtm's ${name} is not supported: it is refused with the reason, and unharmed`, async (t) => {
       const { refusal, stdout, hasPassed } = await tryToMigrate(lab, name);
       t.regex(refusal, new RegExp(`cantmove: .*${reason.source}`));
       t.true(hasPassed, stdout);
