@@ -2,7 +2,7 @@
 
 /** The layers and their features. A feature may import only those that are listed before it. */
 const LAYERS = {
-  common: ['base', 'model', 'display', 'cli', 'terminal', 'events'],
+  common: ['base', 'guesses', 'model', 'display', 'cli', 'terminal', 'events'],
   system: ['linux', 'native', 'criu', 'engine'],
   network: ['rpc', 'nic', 'discovery', 'overlay', 'membership', 'admit'],
   jobs: ['job', 'homefs', 'home-services', 'host', 'home', 'mfs'],
@@ -38,7 +38,7 @@ const NARROWER: Readonly<Record<string, readonly string[]>> = {
   'tools/commands/web.ts': [...EVERY_TOOL, 'tools/web/'],
 };
 
-const PURE = /\/core\/|^common\/(base|model|display)\//;
+const PURE = /\/core\/|^common\/(base|guesses|model|display)\//;
 const SIMULATOR = 'policy/balance/simulator/';
 const KEPT_APART = ['jobs/home/core/migration/', 'jobs/home/core/checkpoints/'];
 
@@ -58,9 +58,9 @@ export function brokenRule(file: string, directory: string): string | undefined 
   if (other !== own && allowed?.some((prefix) => directory.startsWith(prefix)) === false)
     return `${longest} may import only: ${[own, ...allowed].join(', ')}`;
   if (file.includes('/core/') && !PURE.test(directory))
-    return 'core/ is pure: it imports only base, model, display and other core/ directories';
+    return 'core/ is pure: it imports only base, guesses, model, display and other core/ directories';
   if (file.startsWith(SIMULATOR) && directory !== SIMULATOR && !PURE.test(directory))
-    return 'the simulator imports only base, model, display and core/ directories';
+    return 'the simulator imports only base, guesses, model, display and core/ directories';
   if (KEPT_APART.every((part) => file.startsWith(part) || directory.startsWith(part)))
     return 'migrations and checkpoints share code only through transfer/';
   return undefined;

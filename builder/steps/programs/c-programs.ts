@@ -40,9 +40,13 @@ export const TRACERS: readonly CProgram[] = ['capture', 'dump-pipes.so', 'freeze
 export const PREPROCESSOR_FLAGS: readonly string[] = [
   '-Inode-runtime',
   '-Inode-runtime/system',
-  ...Object.entries(C_CONSTANTS).map(([name, value]) => `-D${name}=${JSON.stringify(value)}`),
+  ...Object.entries(C_CONSTANTS).map(([name, value]) => `-D${name}=${macroOf(value)}`),
   `-DRUN_OPTIONS(ROW)=${Object.entries<RunOption>(RUN_OPTIONS).map(optionRow).join('')}`,
 ];
+
+function macroOf(value: unknown): string {
+  return Array.isArray(value) ? value.map(macroOf).join(',') : JSON.stringify(value);
+}
 
 /** A row of the table in jobs/home/native/plumpos/command/options.c. */
 function optionRow([name, { reader = 'NULL', takes }]: [string, RunOption]): string {

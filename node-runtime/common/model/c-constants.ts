@@ -1,8 +1,12 @@
 // The values on which the C programs and the TypeScript must agree. The compiler gets each one as a macro of this name.
+// A list becomes its items, separated by commas.
 import { HOMEFS_TYPE, INODE_BITS, MAX_EXTRAS, MAX_FORWARDED_PORTS, MAX_PID } from './job/job-spec.ts';
 import { MAX_SHARES, MFS } from './mfs.ts';
 import { PATHS } from './paths.ts';
 import { FILE_PORTS, PORTS } from './net/ports.ts';
+import { CLUE_MARKS } from '../guesses/clues.ts';
+import { SCRIPT_MARKS } from '../guesses/program-text.ts';
+import { INTERPRETER_COMMANDS, LEAK_CHECKERS } from '../guesses/programs.ts';
 
 export const C_CONSTANTS = {
   RUN_DIR: PATHS.run,
@@ -46,4 +50,8 @@ export const C_CONSTANTS = {
   /** The range of the ids that a node gives to the users of other homes in /mfs. */
   FIRST_ANONYMOUS_ID: 0x7000_0000,
   MAX_ANONYMOUS_IDS: 10_000,
+  INTERPRETER_COMMANDS,
+  LEAK_CHECKERS,
+  ...CLUE_MARKS,
+  ...SCRIPT_MARKS,
 } as const;

@@ -5,7 +5,7 @@ import { textOf } from '../../common/base/byte-text.ts';
 import { mountOf, touchedMounts } from '../job/core/home-mounts.ts';
 import type { UnfollowedMount } from '../../common/model/job/guest-ops.ts';
 import type { HomeMount } from '../../common/model/job/job-spec.ts';
-import { findClues } from './core/start/clues.ts';
+import { findClues } from '../../common/guesses/clues.ts';
 import { withFileOn } from './linux/file-on-mount.ts';
 import type { RunRequest } from './wire/decode.ts';
 

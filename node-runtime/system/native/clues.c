@@ -49,7 +49,7 @@ static int load(const char *path, const char *prefix)
 /* Accepts a version after the name, as in python3.13. */
 static int is_interpreter(const char *program)
 {
-	static const char *const names[] = { "sh", "bash", "dash", "zsh", "python", "perl", "ruby", "node", "php", "lua", "Rscript", "julia" };
+	static const char *const names[] = { INTERPRETER_COMMANDS };
 	const char *name = strrchr(program, '/') == NULL ? program : strrchr(program, '/') + 1;
 	size_t length = strcspn(name, "0123456789");
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
@@ -123,10 +123,9 @@ static void describe_special_files(struct text *request)
 
 void clues_describe(struct text *request, char **env)
 {
-	static const char *const calls[] = { "flock",  "journal_mode", "JOURNAL_MODE",  "/dev/shm/", "semget", "msgget",
-		                             "shmget", "sem_get",      "msg_get_queue", "sysv_ipc",  "IPC::",  NULL };
+	static const char *const calls[] = { CALL_MARKS, NULL };
 	/* These lines are counted separately, because many that have `self.db` would push out the others. */
-	static const char *const databases[] = { ".db", ".sqlite", NULL };
+	static const char *const databases[] = { DATABASE_MARKS, NULL };
 	describe_lines(request, calls);
 	describe_special_files(request);
 	describe_wal_databases(request, args, describe_lines(request, databases), env);

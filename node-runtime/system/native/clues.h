@@ -11,7 +11,7 @@ void clues_read(char **program);
 int clues_mention(const char *text);
 
 /*
- * Adds a `clue=` record for each line of the script that jobs/home/core/start/clues.ts may find something in, a `special=`
+ * Adds a `clue=` record for each line of the script that common/guesses/clues.ts may find something in, a `special=`
  * record for each argument that is a FIFO or a socket, and the records of wal-databases.h.
  */
 void clues_describe(struct text *request, char **env);

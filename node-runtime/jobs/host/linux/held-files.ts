@@ -1,6 +1,5 @@
 // Lists the files of home that a job's stopped tasks have open or mapped.
 import { stat } from 'node:fs/promises';
-import path from 'node:path';
 import { isHomeFile } from '../../job/core/home-mounts.ts';
 import { parseMappings } from '../../../system/linux/process/mappings.ts';
 import { readBytes, readText } from '../../../system/linux/files/read-text.ts';
@@ -9,6 +8,7 @@ import type { HeldFile } from '../../../common/model/job/guest.ts';
 import type { JobSpec } from '../../../common/model/job/job-spec.ts';
 import { inodeOf, isSharedWritable, linkOf } from '../../../common/model/job/mapping.ts';
 import type { TaskStatus } from '../../../common/model/job/task.ts';
+import { isScript } from '../../../common/guesses/file-names.ts';
 
 type Task = Pick<TaskStatus, 'hostPid' | 'name'>;
 type Spec = Pick<JobSpec, 'mounts' | 'files'>;
@@ -17,13 +17,6 @@ type LinkedFile = HeldFile & { readonly link: string; readonly isReadOnly: boole
 
 /** CRIU saves the contents of deleted files. */
 const UNNAMED = / \(deleted\)$/;
-/** These are read piece by piece while they run. */
-const SCRIPT_NAME = /\.(?:sh|bash|zsh|ksh|csh|[Rr]|pl|py|rb|lua|tcl|m|gp|awk|sql|jar)$/;
-const SHELL = /^(?:ba|da|z|k|mk|a|c|tc)?sh$/;
-/** Shells keep their script on a descriptor above those of the user's redirections. */
-const FIRST_SHELL_FD = 10;
-/** The kernel names a task after its script, up to this length. */
-const MAX_TASK_NAME = 15;
 const ACCESS_MODE = 3;
 
 /** For a job that uses homefs. It sends no request to the file server. */
@@ -91,13 +84,8 @@ function openFiles(task: Task, isNamed: (name: string) => boolean): LinkedFile[]
       path: target,
       link,
       isReadOnly,
-      isCode: isReadOnly && isScript(task, fd, target),
+      isCode: isReadOnly && isScript(task.name, fd, target),
       ...(inode !== undefined && { inode }),
     };
   });
-}
-
-function isScript({ name }: Task, fd: number, file: string): boolean {
-  const isNamedAfterIt = path.basename(file).slice(0, MAX_TASK_NAME) === name;
-  return isNamedAfterIt || SCRIPT_NAME.test(file) || (SHELL.test(name) && fd >= FIRST_SHELL_FD);
 }

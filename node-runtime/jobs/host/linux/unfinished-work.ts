@@ -1,7 +1,8 @@
 // Finds work of a task that a migration would cut off without an error, so that the migration waits for its end.
 import { readFile, stat } from 'node:fs/promises';
 import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
-import { CLOSING_WALKERS, closingWalkObstacle, walkObstacle } from '../../job/core/directory-walk.ts';
+import { CLOSING_WALKERS } from '../../../common/guesses/programs.ts';
+import { closingWalkObstacle, walkObstacle } from '../../job/core/directory-walk.ts';
 import { readBlockedCalls } from '../../../system/linux/process/blocked-calls.ts';
 import { readText } from '../../../system/linux/files/read-text.ts';
 import { readDescriptors } from '../../../system/linux/process/task-facts.ts';

@@ -1,5 +1,7 @@
 // Decides which ordinary processes the balancer may capture, and where one would run faster.
 import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
+import { DESKTOP_LIBRARY, EDITOR, INTERACTIVE_SHELL, INTERPRETER } from '../../../common/guesses/programs.ts';
+import { LOCAL_CALLS } from '../../../common/guesses/program-text.ts';
 import { BALANCE } from '../../balance/core/settings.ts';
 import { betterOff, type CpuDemand, lastSlowness } from '../../balance/core/load/slowness.ts';
 import { type DescriptorPlan, outsiderOf } from './descriptors.ts';
@@ -20,13 +22,6 @@ export interface ProgramTraits {
   readonly imports: readonly string[];
 }
 
-const SHELL = /^(r?bash|a?sh|dash|zsh|m?ksh|t?csh|fish|yash|nu|elvish|xonsh|pwsh|tmux|screen)([-.\d].*)?$/;
-const EDITOR = /^([gn]?vim?|view|emacs|nano|pico|joe|jed|mg|ne|ed|micro|hx|helix|kak|mcedit|mc)([-.\d].*)?$/;
-/** Toolkits rather than libX11, which many batch programs link without opening a window. */
-const DESKTOP_LIBRARY = /^lib(gtk-|Qt\dWidgets|Qt\dQuick)/;
-/** These import every call, so their scripts are read instead (system/native/clues.c). */
-const INTERPRETER = /^(python|perl|ruby|node|php|lua|R|julia|busybox)([-.\d].*)?$/;
-const LOCAL_CALLS = new Set(['flock', 'semget', 'msgget', 'shmget', 'shm_open', 'sem_open', 'mq_open']);
 /** The environment's form of `plumpos run --nomig`. */
 const NOMIG_VARIABLE = 'PLUMPOS_NOMIG';
 
@@ -35,7 +30,7 @@ export function autoExclusion(traits: ProgramTraits): string | undefined {
   const { executable, environment, libraries, isService, isPinned, imports } = traits;
   if (environment.some((entry) => entry === `${NOMIG_VARIABLE}=1` || entry === `${NOMIG_VARIABLE}=true`))
     return `${NOMIG_VARIABLE} is set`;
-  if (SHELL.test(executable)) return 'it is a shell';
+  if (INTERACTIVE_SHELL.test(executable)) return 'it is a shell';
   if (EDITOR.test(executable)) return 'it is an editor';
   if (libraries.some((name) => DESKTOP_LIBRARY.test(name))) return 'it is a desktop program';
   if (isService) return 'it is a service';

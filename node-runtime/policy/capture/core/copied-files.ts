@@ -3,6 +3,7 @@ import path from 'node:path';
 import { GHOST_LIMIT_MB } from '../../../common/model/job/job-spec.ts';
 import type { Mapping } from '../../../common/model/job/mapping.ts';
 import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
+import { mayLookForHoles } from '../../../common/guesses/file-names.ts';
 import { accessMode, DELETED, type Descriptor, MEMORY_FILE, OPEN, writesThrough } from './process.ts';
 
 export interface CopiedFile {
@@ -31,20 +32,6 @@ export const SHARED_MEMORY = '/dev/shm';
 const OWNER_ACCESS = 0o600;
 /** A file system may keep this much of a file outside its blocks. A hole is larger. */
 const INLINE_BYTES = 2048;
-/** joblib's semaphores and its directory for large arrays have the PID of the process that has created them. */
-const NAME_WITH_PID = /^(?:sem\.loky-|joblib_memmapping_folder_)(\d+)[-_]/;
-/** Python's multiprocessing tells these random names only to its own workers. */
-const RANDOM_NAME = /^sem\.mp-/;
-
-/** Whether this entry of /dev/shm belongs to one of these processes, even if none has it open now. */
-export function belongsTo(entry: string, pids: readonly number[]): boolean {
-  return pids.includes(Number(NAME_WITH_PID.exec(entry)?.[1]));
-}
-
-/** Whether an entry of /dev/shm is known to be meant only for the processes that use it. */
-export function isPrivateName(entry: string, pids: readonly number[]): boolean {
-  return belongsTo(entry, pids) || RANDOM_NAME.test(entry);
-}
 
 /** The kernel's own objects, such as message queues, appear directly below the root. */
 export function needsCopy(name: string): boolean {
@@ -69,10 +56,8 @@ function awaitsName(descriptor: Descriptor): boolean {
 
 /** A mapping fills holes at times that its program cannot know, so the holes of a mapped file mean nothing to it. */
 function losesHoles({ name, bytes, size, descriptors, mappings }: CopiedFile): boolean {
-  // SQLite writes the pages of its temporary files in any order, and never looks for holes.
-  if (path.basename(name).startsWith('etilqs_')) return false;
   const isOpenBothWays = descriptors.some((descriptor) => accessMode(descriptor) === OPEN.readWrite);
-  return isOpenBothWays && mappings.length === 0 && bytes < size - INLINE_BYTES;
+  return isOpenBothWays && mappings.length === 0 && bytes < size - INLINE_BYTES && mayLookForHoles(name);
 }
 
 /** A file on a disk that may grow stays on a disk. Returns its directory, or undefined if its copy is in memory. */

@@ -1,15 +1,11 @@
 // Decides what becomes of a captured process's sockets. See "Sockets" in docs/internals/capture.md.
 import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
+import { NAMING_CALLS, PASSING_CALLS } from '../../../common/guesses/program-text.ts';
 import { type Descriptor, descriptorsOf, OPEN, type ProcessTree } from './process.ts';
 import type { Surroundings } from './surroundings.ts';
 
 /** A `pair` is created anew, because the tree has all of it. A `connection` stays with the deputy, which forwards it. */
 export type SocketFate = 'pair' | 'connection' | Obstacle;
-
-/** Stands for all functions among the calls of a program whose imports are unknown. */
-export const ANY_CALL = '*';
-const PASSING_CALLS = ['sendmsg', 'recvmsg', 'sendmmsg', 'recvmmsg', ANY_CALL];
-const NAMING_CALLS = ['getsockname', 'getpeername'];
 
 export function socketFate(descriptor: Descriptor, tree: ProcessTree, around: Surroundings): SocketFate {
   const { fd, target, flags, socket = { obstacle: obstacle('socket-unknown', { fd }) } } = descriptor;

@@ -10,7 +10,7 @@ import { type CopiedFile, keyOf } from '../core/copied-files.ts';
 import { hasBothEnds } from '../core/descriptors.ts';
 import { locksOf } from '../core/locks.ts';
 import { DELETED, type Descriptor, descriptorsOf, OPEN, type ProcessTree, writesThrough } from '../core/process.ts';
-import { isScriptOfR, R_PROGRAM } from '../core/r-scripts.ts';
+import { isScriptOfR, R_PROGRAM } from '../../../common/guesses/r-scripts.ts';
 import { type Outsider, RELATIONS } from '../core/surroundings.ts';
 import { CopiedFileIndex } from './copied-file-index.ts';
 import { readAncestors } from './read-ancestors.ts';

@@ -1,6 +1,7 @@
 // Reads from /proc what kind of program a process runs.
 import path from 'node:path';
 import type { ProcessStat } from '../../../common/base/process-stat.ts';
+import { isMultiCall } from '../../../common/guesses/programs.ts';
 import { readMappings } from '../../../system/linux/process/mappings.ts';
 import { readText } from '../../../system/linux/files/read-text.ts';
 import type { ProgramTraits } from '../core/auto-rules.ts';
@@ -15,8 +16,7 @@ export async function readProgramTraits(process: ProcessStat, uid: number): Prom
   const executable = path.basename(readLink(`/proc/${pid}/exe`).replace(DELETED, ''));
   const [calledAs = name] = await readStrings(pid, 'cmdline');
   return {
-    // On a node, BusyBox is the shell, the editor and awk.
-    executable: executable === 'busybox' ? path.basename(calledAs).replace(/^-/, '') : executable,
+    executable: isMultiCall(executable) ? path.basename(calledAs).replace(/^-/, '') : executable,
     environment: await readStrings(pid, 'environ'),
     libraries: (await readMappings(pid, 'maps')).map((mapping) => path.basename(mapping.name)),
     isService: isService(process, uid),

@@ -1,5 +1,6 @@
 // Finds out which ancestors of a process only wait for it.
 import type { ProcessStat } from '../../../common/base/process-stat.ts';
+import { waitsInPselect } from '../../../common/guesses/programs.ts';
 import { readBlockedCalls } from '../../../system/linux/process/blocked-calls.ts';
 import { readText } from '../../../system/linux/files/read-text.ts';
 import type { Outsider } from '../core/surroundings.ts';
@@ -7,7 +8,6 @@ import { lineageOf } from './read-stat.ts';
 
 /** pause, wait4, rt_sigtimedwait, rt_sigsuspend and waitid. */
 const WAITS = new Set([34, 61, 128, 130, 247]);
-/** With a jobserver, make waits for its children in this call. */
 const PSELECT6 = 270;
 
 /** An ancestor is `waiting` if it and each process below it has one thread, which waits for its only child. */
@@ -24,6 +24,6 @@ export async function readAncestors(process: ProcessStat): Promise<Map<number, O
 async function waitsForOnlyChild({ pid, name }: ProcessStat): Promise<boolean> {
   if (readText(`/proc/${pid}/task/${pid}/children`).trim().includes(' ')) return false;
   const [call, ...others] = await readBlockedCalls(pid);
-  const isWait = call !== undefined && (WAITS.has(call.number) || (call.number === PSELECT6 && name === 'make'));
+  const isWait = call !== undefined && (WAITS.has(call.number) || (call.number === PSELECT6 && waitsInPselect(name)));
   return isWait && others.length === 0;
 }

@@ -5,7 +5,8 @@ import { touchedMounts } from '../../../jobs/job/core/home-mounts.ts';
 import { readSeals } from '../../../system/linux/process/borrowed-descriptors.ts';
 import type { UnfollowedMount } from '../../../common/model/job/guest-ops.ts';
 import { linkOf, type Mapping } from '../../../common/model/job/mapping.ts';
-import { belongsTo, type CopiedFile, isPrivateName, needsCopy, SHARED_MEMORY } from '../core/copied-files.ts';
+import { belongsTo, isPrivateName } from '../../../common/guesses/file-names.ts';
+import { type CopiedFile, needsCopy, SHARED_MEMORY } from '../core/copied-files.ts';
 import { type Descriptor, MEMORY_FILE, type ProcessTree } from '../core/process.ts';
 import type { Surroundings } from '../core/surroundings.ts';
 

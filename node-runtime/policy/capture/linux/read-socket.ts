@@ -6,9 +6,10 @@ import { type Held, withDuplicate } from '../../../system/linux/process/borrowed
 import { AF_UNIX, SO, SOCK_STREAM, socketOption, SOL_SOCKET } from '../../../system/linux/net/socket-option.ts';
 import { linkOf } from '../../../common/model/job/mapping.ts';
 import { obstacle } from '../../../common/model/obstacles/obstacle.ts';
+import { ANY_CALL, C_LIBRARY } from '../../../common/guesses/program-text.ts';
 import { fieldOf } from '../core/confinement.ts';
 import { descriptorsOf, type ProcessTree, type SocketFacts } from '../core/process.ts';
-import { addressesOf, ANY_CALL } from '../core/sockets.ts';
+import { addressesOf } from '../core/sockets.ts';
 import type { Surroundings } from '../core/surroundings.ts';
 import { readImports } from './read-imports.ts';
 
@@ -18,8 +19,6 @@ const TCP_ULP = 31;
 const ADDRESS_BYTES = 128;
 /** An unnamed Unix socket's address has only the family. */
 const UNNAMED_BYTES = 2;
-/** It defines the calls that the others import. */
-const C_LIBRARY = /^(libc[.-]|ld-)/;
 
 const { functions: libc } = dlopen(null, {
   getsockname: { arguments: ['i32', 'pointer', 'pointer'], return: 'i32' },

@@ -1,7 +1,8 @@
 // Tests the rules by which a capture judges names and timers.
 import test from 'ava';
-import { type CopiedFile, copyObstacle, isPrivateName, needsCopy } from '#runtime/policy/capture/core/copied-files.ts';
-import { isScriptOfR } from '#runtime/policy/capture/core/r-scripts.ts';
+import { type CopiedFile, copyObstacle, needsCopy } from '#runtime/policy/capture/core/copied-files.ts';
+import { isPrivateName } from '#runtime/common/guesses/file-names.ts';
+import { isScriptOfR } from '#runtime/common/guesses/r-scripts.ts';
 import { parseTimers } from '#runtime/policy/capture/core/timers.ts';
 
 test('an entry of /dev/shm moves to the job only if no other program can be meant to open it', (t) => {

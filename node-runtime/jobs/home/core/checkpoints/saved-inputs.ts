@@ -1,5 +1,6 @@
 // Records the data files that a job only reads, and finds those that were edited in place since its checkpoint.
 import type { JobUser } from '../../../../common/model/job/job-spec.ts';
+import { NAME_CACHE } from '../../../../common/guesses/file-names.ts';
 import type { FileState, UserFiles } from '../user-files.ts';
 import type { SavedFile } from './checkpoint-store.ts';
 
@@ -7,8 +8,6 @@ import type { SavedFile } from './checkpoint-store.ts';
 const MAX_READ_BYTES = 16 * 2 ** 20;
 /** One sample from each end of a file. */
 const MIN_LIMIT = 2 * 2 ** 16;
-/** glibc maps the caches of these name services into every process, and expects them to change. */
-const NAME_CACHE = /^\/var\/(lib\/sss\/mc|cache\/nscd)\//;
 
 /** Adds `input` to the files at these paths. */
 export async function withInputs(

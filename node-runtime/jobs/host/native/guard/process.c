@@ -108,7 +108,11 @@ int is_glibc(const char *path)
 
 int is_leak_checker(const char *path)
 {
-	return strstr(path, "/libasan.so") || strstr(path, "/liblsan.so") || strstr(path, "/libclang_rt.asan");
+	static const char *const names[] = { LEAK_CHECKERS };
+	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+		if (strstr(path, names[i]) != NULL)
+			return 1;
+	return 0;
 }
 
 uint64_t process_auxiliary(pid_t pid, uint64_t type)

@@ -36,5 +36,5 @@ int inner_has_sockets(void)
 int inner_names_private_files(char **program)
 {
 	clues_read(program);
-	return clues_mention("/dev/shm");
+	return clues_mention(PRIVATE_FILES_MARK);
 }

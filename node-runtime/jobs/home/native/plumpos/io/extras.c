@@ -117,7 +117,7 @@ static int holds_lock(int fd)
 
 static int command_reads(int fd)
 {
-	static const char *const prefixes[] = { "<&", "-u ", "-u", "/fd/" };
+	static const char *const prefixes[] = { READ_MARKS };
 	char text[32];
 	for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++) {
 		snprintf(text, sizeof text, "%s%d", prefixes[i], fd);
@@ -143,7 +143,7 @@ static enum role role_of_fifo(int fd, int mode)
 static enum role role_of_file(int fd, const struct stat *state, int has_path, int is_sent_away)
 {
 	int flags = fcntl(fd, F_GETFL), mode = flags & O_ACCMODE;
-	int takes_lock = clues_mention("flock");
+	int takes_lock = clues_mention(LOCK_MARK);
 	if (takes_lock && !is_sent_away)
 		return ROLE_REAL;
 	if (S_ISDIR(state->st_mode) || mode == O_RDWR)

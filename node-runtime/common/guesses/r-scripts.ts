@@ -1,4 +1,5 @@
 // R keeps its script open without O_CLOEXEC, so the workers of mclapply and makeCluster inherit it. They never use it.
+// Without this guess, the shared descriptor would keep every worker from being captured.
 import path from 'node:path';
 
 export const R_PROGRAM = 'R';

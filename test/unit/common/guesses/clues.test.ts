@@ -1,6 +1,6 @@
 // Tests what is predicted from a command's text.
 import test from 'ava';
-import { findClues } from '#runtime/jobs/home/core/start/clues.ts';
+import { findClues } from '#runtime/common/guesses/clues.ts';
 
 const cluesOf = (argv: string[], lines: string[] = [], env = ['HOME=/home/alice', 'OUT=/data/out']) =>
   findClues({ cwd: '/work', argv, env, lines });

@@ -11,17 +11,17 @@ export interface CommandText {
 
 /** What a command appears to do. All paths are absolute. */
 export interface Clues {
-  /** The paths that it locks with flock(1). */
+  /** The paths that it locks with flock(1). A lock on a directory would not exclude the jobs on other members. */
   readonly locked: readonly string[];
-  /** Its script calls the function `flock`, whose argument may be a file or a directory. */
+  /** Its script calls the function `flock`, whose argument may be a file or such a directory. */
   readonly callsFlock: boolean;
-  /** It looks up System V semaphores, message queues or shared memory. */
+  /** It looks up System V semaphores, message queues or shared memory, and would not find those of home. */
   readonly usesSystemV: boolean;
   /** The files whose names are those of SQLite databases. */
   readonly databases: readonly string[];
-  /** It switches a database to WAL mode. */
+  /** It switches a database to WAL mode, so jobs on other members would get a locking error. */
   readonly asksForWal: boolean;
-  /** The entries of /dev/shm that it names, and whether a whole argument names them. */
+  /** The entries of /dev/shm that it names, and whether a whole argument does. A job's own /dev/shm lacks them. */
   readonly sharedMemory: readonly { readonly path: string; readonly isArgument: boolean }[];
 }
 
@@ -30,6 +30,13 @@ const MAX_ARGS = 256;
 const MAX_TEXT_BYTES = 32 * 1024;
 /** The maximum number of paths of each kind. */
 const MAX_CLUE_PATHS = 16;
+
+/** The deputy sends only the lines of a script that have one of these words. The patterns below need them. */
+export const CLUE_MARKS = {
+  CALL_MARKS:
+    'flock journal_mode JOURNAL_MODE /dev/shm/ semget msgget shmget sem_get msg_get_queue sysv_ipc IPC::'.split(' '),
+  DATABASE_MARKS: ['.db', '.sqlite'],
+} as const;
 
 const SEPARATORS = /[\s'"`;|&()<>=,:?]+/;
 const DATABASE = /.\.(?:db3?|sqlite3?)$/;
