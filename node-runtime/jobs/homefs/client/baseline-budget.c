@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "baselines.h"
-#include "lanes.h"
+#include "invalidation-queues.h"
 #include "native/clock.h"
 #include "native/io.h"
 #include "page-drops.h"
@@ -115,7 +115,7 @@ static void finish_dropping(void)
 
 long baseline_budget_enforce(void)
 {
-	if (dropping_slot != 0 && !lanes_is_busy(dropping_slot))
+	if (dropping_slot != 0 && !queue_is_busy(dropping_slot))
 		finish_dropping();
 	if (total_copied <= MIN_COPIED && total_chunks <= MIN_CHUNKS)
 		return -1;

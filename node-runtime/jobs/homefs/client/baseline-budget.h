@@ -7,7 +7,7 @@
 /* Frees what exceeds the limits. Returns the milliseconds until the next call, or -1. */
 long baseline_budget_enforce(void);
 
-/* Whether the node's lane is busy with dropping pages. The kernel must not forget the node meanwhile. */
+/* Whether the node's invalidation queue is busy with dropping pages. The kernel must not forget the node meanwhile. */
 int baseline_budget_is_dropping(uint32_t slot);
 
 #endif

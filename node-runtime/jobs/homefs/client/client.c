@@ -14,8 +14,8 @@
 #include "../wire.h"
 #include "baseline-budget.h"
 #include "forward.h"
+#include "invalidation-queues.h"
 #include "kernel.h"
-#include "lanes.h"
 #include "native/clock.h"
 #include "native/share-calls.h"
 #include "own-calls.h"
@@ -112,12 +112,12 @@ void client_run(const struct sockaddr_in6 *server, uid_t uid, const char *direct
 	if (chdir(directory) < 0 || chmod(".", 0711) < 0)
 		die("cannot enter %s: %s", directory, strerror(errno));
 	become(&(struct account){ .uid = NOBODY, .gid = NOBODY }, OOM_PROTECTED);
-	lanes_start();
+	queues_start();
 	announce(0);
 	for (;;) {
 		fds[POLL_WIRE] = wire_flush();
 		long timeout_ms = baseline_budget_enforce();
-		timeout_ms = earlier(timeout_ms, earlier(lanes_retry(), settling_timeout()));
+		timeout_ms = earlier(timeout_ms, earlier(queues_retry(), settling_timeout()));
 		timeout_ms = earlier(timeout_ms, fds[POLL_WIRE].fd < 0 ? reconnect(server) : -1);
 		fds[POLL_NEWCOMER] = (struct pollfd){ newcomer.fd, has_greeted ? POLLIN : POLLOUT, 0 };
 		unsigned count = forward_has_room() ? device_count : 0;

@@ -1,14 +1,14 @@
-/* Adds the client's own invalidations to the lanes. */
+/* Adds the client's own invalidations to the queues. */
 #include "page-drops.h"
 
-#include "lanes.h"
+#include "invalidation-queues.h"
 #include "settling.h"
 
-static void add_to_lane(const struct tracked_file *file, enum frame_type type, const void *payload, uint32_t length)
+static void add_to_queue(const struct tracked_file *file, enum frame_type type, const void *payload, uint32_t length)
 {
 	struct frame frame = { .length = length, .type = (uint8_t)type, .volume = file->volume, .node = file->slot };
 	frame.serial = settled_serial;
-	lanes_deliver(&frame, payload);
+	queues_deliver(&frame, payload);
 }
 
 void page_drops_add(const struct tracked_file *file, uint64_t offset, uint32_t length)
@@ -17,19 +17,19 @@ void page_drops_add(const struct tracked_file *file, uint64_t offset, uint32_t l
 		struct fuse_out_header head;
 		struct fuse_notify_inval_inode_out body;
 	} out = { { sizeof out, FUSE_NOTIFY_INVAL_INODE, 0 }, { slot_id(file->slot), (int64_t)offset, length } };
-	add_to_lane(file, FRAME_INVALIDATE, &out, sizeof out);
+	add_to_queue(file, FRAME_INVALIDATE, &out, sizeof out);
 }
 
 /* Older kernels write back a copy of a page, which may still be queued. The requests of a resize come after it. */
 void page_drops_await_writeback(const struct tracked_file *file)
 {
-	add_to_lane(file, FRAME_RESIZE, "", 0);
+	add_to_queue(file, FRAME_RESIZE, "", 0);
 }
 
 /* The kernel does not order a write(2) against the refill of its page, so a file with such writes keeps its pages. */
 void page_drops_add_flushed(struct tracked_file *file)
 {
-	enum { MAX_DROPPED_CHUNKS = 65536 }; /* the lanes have a limit */
+	enum { MAX_DROPPED_CHUNKS = 65536 }; /* the queues have a limit */
 	unsigned left = file->has_plain_writes ? 0 : MAX_DROPPED_CHUNKS;
 	for (; left > 0 && !list_is_empty(&file->flushed); left--) {
 		struct chunk *chunk = LIST_ITEM(file->flushed.next, struct chunk, by_flush);

@@ -1,4 +1,5 @@
-/* Makes the host's kernel drop pages of a tracked file. That happens in the background, in the file's lane. */
+/* Makes the host's kernel drop pages of a tracked file. That happens in the background, in the file's invalidation
+ * queue. */
 #ifndef HOMEFS_PAGE_DROPS_H
 #define HOMEFS_PAGE_DROPS_H
 
@@ -6,7 +7,7 @@
 
 void page_drops_add(const struct tracked_file *file, uint64_t offset, uint32_t length);
 
-/* Keeps the lane busy until the client has got every writeback of the dropped pages. */
+/* Keeps the queue busy until the client has got every writeback of the dropped pages. */
 void page_drops_await_writeback(const struct tracked_file *file);
 
 /*

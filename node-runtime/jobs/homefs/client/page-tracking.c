@@ -13,7 +13,7 @@
 #include "../page-changes.h"
 #include "../process.h"
 #include "baseline-budget.h"
-#include "lanes.h"
+#include "invalidation-queues.h"
 #include "page-drops.h"
 
 /* The kernel caches at most this much in one folio. */
@@ -180,7 +180,7 @@ static void deliver_open(const struct frame *frame, const void *payload)
 	if (!file->is_complete)
 		out.open_flags &= ~FOPEN_KEEP_CACHE;
 	memcpy(reply + frame->length - sizeof out, &out, sizeof out);
-	lanes_deliver(frame, reply);
+	queues_deliver(frame, reply);
 }
 
 /* The kernel fills the rest of a short read with zeros. */
@@ -223,7 +223,7 @@ static void deliver_awaited(const struct awaited *awaited, struct frame frame, c
 		return deliver_open(&frame, head);
 	if (awaited->opcode == FUSE_RELEASE)
 		frame.flags |= FLAG_ORDERED;
-	lanes_deliver(&frame, head);
+	queues_deliver(&frame, head);
 	if (file != NULL && awaited->opcode == FUSE_READ)
 		note_data(file, awaited, (const void *)(head + 1), frame.length - sizeof *head);
 	else if (file != NULL && awaited->opcode == FUSE_FALLOCATE)
@@ -241,7 +241,7 @@ static void deliver_reply(const struct frame *frame, const struct fuse_out_heade
 		return free(awaited);
 	}
 	if (!baseline_fetches_take(head, frame->length - sizeof *head))
-		lanes_deliver(frame, head);
+		queues_deliver(frame, head);
 }
 
 static int drops_contents(const struct frame *frame, const struct fuse_out_header *head)
@@ -259,6 +259,6 @@ void page_tracking_deliver(const struct frame *frame, const void *payload)
 	if (frame->type == FRAME_REPLY)
 		deliver_reply(frame, payload);
 	else if (frame->type != FRAME_TAIL)
-		lanes_deliver(frame, payload);
+		queues_deliver(frame, payload);
 	tail_offset = frame->type == FRAME_TAIL ? *(const uint64_t *)payload : 0;
 }

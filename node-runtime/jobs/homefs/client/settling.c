@@ -1,7 +1,7 @@
 /* Decides when no task can be on its way through an invalidated name any longer. */
 #include "settling.h"
 
-#include "lanes.h"
+#include "invalidation-queues.h"
 #include "native/clock.h"
 
 /* A task passes a cached name and makes its request within one system call, without sleeping. */
@@ -18,7 +18,7 @@ void settling_advance(void)
 	if (settled_serial != applied_serial && time_until(applied_at + SETTLE_MS) > 0)
 		return;
 	settled_serial = applied_serial;
-	lanes_progress(&serial);
+	queues_progress(&serial);
 	if (is_later(serial, applied_serial)) {
 		applied_serial = serial;
 		applied_at = monotonic_ms();
@@ -28,5 +28,5 @@ void settling_advance(void)
 long settling_timeout(void)
 {
 	uint32_t serial;
-	return lanes_progress(&serial) || serial != settled_serial ? POLL_MS : -1;
+	return queues_progress(&serial) || serial != settled_serial ? POLL_MS : -1;
 }

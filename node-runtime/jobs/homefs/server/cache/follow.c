@@ -40,7 +40,7 @@ void follow_name(const struct name *name)
 		send_follow(name->parent, NULL, path);
 }
 
-/* The frame joins the lane in which the old name is invalidated. */
+/* The frame joins the invalidation queue in which the old name is invalidated. */
 void follow_lost(struct node *node)
 {
 	static char path[PATH_MAX];

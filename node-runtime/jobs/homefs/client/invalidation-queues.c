@@ -1,10 +1,10 @@
 /*
  * Applies the server's frames to the host's kernel. An invalidation can wait for a task that holds a directory or a
- * page, so threads apply them while the event loop goes on answering. Each node has one lane for itself and one for its
- * names.
+ * page, so threads apply them while the event loop goes on answering. Each node has one queue for itself and one for
+ * its names.
  */
 #define _GNU_SOURCE
-#include "lanes.h"
+#include "invalidation-queues.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -22,10 +22,10 @@ enum { MAX_QUEUED_BYTES = 128 << 20, BUCKETS = 1024, RETRY_MS = 10, MAX_RETRY_MS
 enum { WRITERS, CALLERS, POOL_COUNT };
 
 struct step {
-	/* `by_state` is for a pool's list or for `missed`. Only the last step of a lane is in `by_lane`. */
-	struct list by_age, by_state, by_lane;
+	/* `by_state` is for a pool's list or for `missed`. Only the last step of a queue is in `by_queue`. */
+	struct list by_age, by_state, by_queue;
 	struct step *next;
-	uint32_t lane;
+	uint32_t queue;
 	long delay_ms;
 	long long retry_at;
 	struct frame frame;
@@ -38,11 +38,11 @@ static struct pool {
 	struct list ready;
 	unsigned threads, idle;
 } pools[POOL_COUNT] = { { .has_work = PTHREAD_COND_INITIALIZER }, { .has_work = PTHREAD_COND_INITIALIZER } };
-static struct list unfinished, missed, lane_ends[BUCKETS];
+static struct list unfinished, missed, queue_ends[BUCKETS];
 static size_t queued_bytes;
 static uint32_t last_serial;
 
-static uint32_t lane_of(const struct frame *frame)
+static uint32_t queue_of(const struct frame *frame)
 {
 	return 2 * frame->node + (frame->type == FRAME_INVALIDATE_NAME || frame->type == FRAME_FOLLOW);
 }
@@ -52,11 +52,11 @@ static int is_barrier(const struct frame *frame)
 	return frame->type == FRAME_REPLY && (frame->flags & FLAG_BARRIER);
 }
 
-static struct step *end_of(uint32_t lane)
+static struct step *end_of(uint32_t queue)
 {
-	LIST_EACH (link, &lane_ends[lane % BUCKETS])
-		if (LIST_ITEM(link, struct step, by_lane)->lane == lane)
-			return LIST_ITEM(link, struct step, by_lane);
+	LIST_EACH (link, &queue_ends[queue % BUCKETS])
+		if (LIST_ITEM(link, struct step, by_queue)->queue == queue)
+			return LIST_ITEM(link, struct step, by_queue);
 	return NULL;
 }
 
@@ -74,17 +74,17 @@ static void make_ready(struct step *step)
 
 static void enqueue(struct step *step)
 {
-	struct step *end = end_of(step->lane);
+	struct step *end = end_of(step->queue);
 	list_remove(&step->by_state);
 	list_add(&unfinished, &step->by_age);
 	step->next = NULL;
 	step->frame.serial = last_serial;
 	if (is_barrier(&step->frame))
 		return oldest() == step ? make_ready(step) : (void)0;
-	list_add(&lane_ends[step->lane % BUCKETS], &step->by_lane);
+	list_add(&queue_ends[step->queue % BUCKETS], &step->by_queue);
 	if (end == NULL)
 		return make_ready(step);
-	list_remove(&end->by_lane);
+	list_remove(&end->by_queue);
 	end->next = step;
 }
 
@@ -93,7 +93,7 @@ static void finish(struct step *step, int is_missed)
 {
 	int was_oldest = unfinished.previous == &step->by_age;
 	list_remove(&step->by_age);
-	list_remove(&step->by_lane);
+	list_remove(&step->by_queue);
 	if (step->next != NULL)
 		make_ready(step->next);
 	if (was_oldest && oldest() != NULL && is_barrier(&oldest()->frame))
@@ -109,7 +109,7 @@ static void finish(struct step *step, int is_missed)
 
 static void *run_writer(void *unused), *run_caller(void *unused);
 
-/* A pool keeps one idle thread, so that a step which blocks delays no other lane. */
+/* A pool keeps one idle thread, so that a step which blocks delays no other queue. */
 static struct step *take(int kind)
 {
 	struct pool *pool = &pools[kind];
@@ -153,34 +153,34 @@ static void *run_caller(void *unused)
 	return unused;
 }
 
-void lanes_start(void)
+void queues_start(void)
 {
 	pools[WRITERS].threads = pools[CALLERS].threads = 1;
 	start_thread(run_writer);
 	start_thread(run_caller);
 }
 
-static int can_skip_lane(const struct frame *frame)
+static int can_skip_queue(const struct frame *frame)
 {
 	if (frame->type != FRAME_REPLY)
 		return 0;
 	if (!is_barrier(frame))
-		return !(frame->flags & FLAG_ORDERED) || end_of(lane_of(frame)) == NULL;
+		return !(frame->flags & FLAG_ORDERED) || end_of(queue_of(frame)) == NULL;
 	LIST_EACH (link, &missed)
 		enqueue(LIST_ITEM(link, struct step, by_state));
 	return oldest() == NULL;
 }
 
-void lanes_deliver(const struct frame *frame, const void *payload)
+void queues_deliver(const struct frame *frame, const void *payload)
 {
 	pthread_mutex_lock(&mutex);
 	if (is_later(frame->serial, last_serial))
 		last_serial = frame->serial;
-	int is_direct = can_skip_lane(frame);
+	int is_direct = can_skip_queue(frame);
 	if (!is_direct) {
 		struct step *step = allocate(sizeof *step + frame->length);
 		step->frame = *frame;
-		step->lane = lane_of(frame);
+		step->queue = queue_of(frame);
 		memcpy(step->payload, payload, frame->length);
 		if ((queued_bytes += sizeof *step + frame->length) > MAX_QUEUED_BYTES)
 			die("home has sent more than %d MB of invalidations at once", MAX_QUEUED_BYTES >> 20);
@@ -191,7 +191,7 @@ void lanes_deliver(const struct frame *frame, const void *payload)
 		kernel_write(frame, payload);
 }
 
-int lanes_is_busy(uint32_t slot)
+int queue_is_busy(uint32_t slot)
 {
 	pthread_mutex_lock(&mutex);
 	int is_busy = end_of(2 * slot) != NULL;
@@ -199,7 +199,7 @@ int lanes_is_busy(uint32_t slot)
 	return is_busy;
 }
 
-int lanes_progress(uint32_t *applied)
+int queues_progress(uint32_t *applied)
 {
 	pthread_mutex_lock(&mutex);
 	int is_behind = oldest() != NULL;
@@ -208,7 +208,7 @@ int lanes_progress(uint32_t *applied)
 	return is_behind;
 }
 
-long lanes_retry(void)
+long queues_retry(void)
 {
 	static long long next_at;
 	pthread_mutex_lock(&mutex);
