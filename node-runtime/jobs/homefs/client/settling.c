@@ -1,4 +1,4 @@
-/* Decides when no task can be on its way through an invalidated name any longer. */
+/* Counts an invalidated name as settled a few seconds after the kernel has dropped it. */
 #include "settling.h"
 
 #include "invalidation-queues.h"
