@@ -11,10 +11,10 @@
 #include <unistd.h>
 
 #include "../process.h"
-#include "../share/shares.h"
 #include "cache/changes.h"
 #include "cache/invalidations.h"
 #include "native/io.h"
+#include "subpaths.h"
 
 enum { MAX_TABLE_BYTES = 64 << 20 };
 

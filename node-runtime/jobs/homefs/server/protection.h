@@ -14,13 +14,4 @@ int is_protected_in(const struct file_state *file, struct node *directory);
 /* The same for the directory of the node's name. */
 int is_protected(struct node *node);
 
-/*
- * Whether someone else may have put this file or link in the caller's way: it is in a sticky directory that others can
- * write to, and belongs to neither the caller nor the directory's owner.
- */
-int is_planted(int fd, const char *path);
-
-/* Whether the caller owns the file, or can read and write it. */
-int may_link(int fd);
-
 #endif

@@ -14,9 +14,9 @@
 #include "../server/entries.h"
 #include "../server/handles.h"
 #include "../server/locks.h"
-#include "../server/protection.h"
 #include "listing.h"
 #include "share-nodes.h"
+#include "share-protection.h"
 #include "share-view.h"
 #include "shares.h"
 

@@ -10,6 +10,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "../server/subpaths.h"
+
 static struct share shares[MAX_SERVED_SHARES];
 static size_t count;
 
@@ -22,14 +24,6 @@ void shares_init(char **args)
 const struct share *share_at(size_t index)
 {
 	return index < count ? &shares[index] : NULL;
-}
-
-const char *below(const char *path, const char *directory)
-{
-	size_t length = strcmp(directory, "/") == 0 ? 0 : strlen(directory);
-	if (strncmp(path, directory, length) != 0)
-		return NULL;
-	return path[length] == '/' ? path + length + 1 : path[length] == 0 ? path + length : NULL;
 }
 
 /* A path with `..` or `//` could reach a read-only share through the writable one around it. */

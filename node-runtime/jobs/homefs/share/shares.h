@@ -19,9 +19,6 @@ const struct share *share_at(size_t index);
 /* Returns the innermost share that contains the path, or NULL. */
 const struct share *share_of(const char *path);
 
-/* Returns what follows `directory` in `path` without a leading slash, or NULL if the path is elsewhere. */
-const char *below(const char *path, const char *directory);
-
 /* Whether a share is at the path or below it. */
 int contains_share(const char *path);
 

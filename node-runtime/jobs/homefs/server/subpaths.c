@@ -1,0 +1,12 @@
+/* Compares paths as text. */
+#include "subpaths.h"
+
+#include <string.h>
+
+const char *below(const char *path, const char *directory)
+{
+	size_t length = strcmp(directory, "/") == 0 ? 0 : strlen(directory);
+	if (strncmp(path, directory, length) != 0)
+		return NULL;
+	return path[length] == '/' ? path + length + 1 : path[length] == 0 ? path + length : NULL;
+}
