@@ -9,6 +9,7 @@
 
 #include "cache/changes.h"
 #include "cache/freshness.h"
+#include "cache/lifetimes.h"
 #include "cache/paths.h"
 #include "cache/programs.h"
 #include "cache/proofs.h"
@@ -75,14 +76,6 @@ void handle_close(struct handle *handle)
 	free_ids[free_count++] = (uint16_t)(handle - handles);
 	changes_read(node);
 	node_release(node);
-}
-
-int reopen_node(struct node *node, int flags)
-{
-	errno = EACCES;
-	if (!(S_ISDIR(node->identity.type) || (S_ISREG(node->identity.type) && !node->is_covered)) || node_fd(node) < 0)
-		return -1;
-	return open(FD_PATH(node->fd), flags | O_LARGEFILE | O_CLOEXEC);
 }
 
 int handle_duplicate(struct node *node, uint64_t id)

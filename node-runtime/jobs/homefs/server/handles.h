@@ -28,9 +28,6 @@ unsigned handles_count_mappable(uint32_t job);
 /* This may free the node. */
 void handle_close(struct handle *handle);
 
-/* Opens the node's file anew. Returns -1 with errno, also if it is a special file or a covered one. */
-int reopen_node(struct node *node, int flags);
-
 /* Returns a new descriptor for reading through a handle of the server or of the client, or -1 with errno. */
 int handle_duplicate(struct node *node, uint64_t id);
 

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "../process.h"
+#include "cache/lifetimes.h"
 #include "cache/names.h"
 #include "handles.h"
 #include "native/homefs-calls.h"

@@ -12,6 +12,7 @@
 #include "../control.h"
 #include "../process.h"
 #include "cache/changes.h"
+#include "cache/lifetimes.h"
 #include "cache/nodes.h"
 #include "cache/rest.h"
 #include "cache/watches.h"
@@ -51,12 +52,20 @@ static void accept_host(int listener, const struct in6_addr *host, struct newcom
 	}
 }
 
+static int add_volume(const struct control_message *message, int root)
+{
+	int error = volume_add(message->volume, root, message->mount_id, message->path);
+	if (error == 0)
+		nodes_add_root(message->volume, root);
+	return error;
+}
+
 static int obey(const struct control_message *message, int *fd)
 {
 	int given = *fd;
 	*fd = -1;
 	if (message->type == CONTROL_ADD_VOLUME)
-		return volume_add(message->volume, given, message->mount_id, message->path);
+		return add_volume(message, given);
 	close(given);
 	if (message->type == CONTROL_REST)
 		return rest_begin();

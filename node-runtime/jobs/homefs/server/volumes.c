@@ -9,7 +9,6 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#include "cache/nodes.h"
 #include "covered.h"
 
 struct volume volumes[MAX_VOLUMES];
@@ -91,6 +90,5 @@ int volume_add(unsigned volume, int root, unsigned mount_id, const char *path)
 	volumes[volume].is_local = (uint8_t)has_type(root, LOCAL_TYPES);
 	volumes[volume].dates_mapped_writes = (uint8_t)has_type(root, DATING_TYPES);
 	volumes[volume].is_ext4 = (uint8_t)has_type(root, EXT4_TYPES);
-	nodes_add_root(volume, root);
 	return 0;
 }

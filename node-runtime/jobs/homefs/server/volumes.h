@@ -18,8 +18,8 @@ struct volume {
 extern struct volume volumes[MAX_VOLUMES];
 
 /*
- * Takes over the descriptor of a mount. Returns 0 or an errno, which is EMEDIUMTYPE unless the file system holds
- * ordinary files, and EXDEV if it is this machine's /dev or /run.
+ * `root` is the descriptor of a mount, and is closed after an error. Returns 0 or an errno, which is EMEDIUMTYPE unless
+ * the file system holds ordinary files, and EXDEV if it is this machine's /dev or /run.
  */
 int volume_add(unsigned volume, int root, unsigned mount_id, const char *path);
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "../process.h"
+#include "cache/lifetimes.h"
 
 /* An honest client asks for no more than its backlog. */
 enum { THREADS = 4, MAX_PENDING_BYTES = 32 << 20, BASE_BYTES = 256 };

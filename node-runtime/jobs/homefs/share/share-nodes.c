@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <sys/stat.h>
 
+#include "../server/cache/lifetimes.h"
 #include "native/clock.h"
 #include "share-view.h"
 #include "shares.h"

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "../server/cache/lifetimes.h"
 #include "../server/locks.h"
 #include "../server/server.h"
 #include "../server/workers.h"

@@ -67,16 +67,12 @@ void name_displace(struct name *name)
 	node_touch(name->node);
 }
 
-void names_settle(uint32_t serial)
+struct name *names_next_settled(uint32_t serial)
 {
-	while (!list_is_empty(&displaced)) {
-		struct name *oldest = LIST_ITEM(displaced.previous, struct name, by_serial);
-		if (is_later(oldest->serial, serial))
-			return;
-		struct node *parent = oldest->parent;
-		name_drop(oldest);
-		node_forget(parent, 0);
-	}
+	if (list_is_empty(&displaced))
+		return NULL;
+	struct name *oldest = LIST_ITEM(displaced.previous, struct name, by_serial);
+	return is_later(oldest->serial, serial) ? NULL : oldest;
 }
 
 int names_keep_directory(struct node *directory)
@@ -132,12 +128,4 @@ void names_drop_all(struct node *node)
 	}
 	LIST_EACH (link, &node->children)
 		name_drop(LIST_ITEM(link, struct name, by_parent));
-}
-
-struct name *node_name(const struct node *node)
-{
-	LIST_EACH (link, &node->names)
-		if (!LIST_ITEM(link, struct name, by_node)->is_displaced)
-			return LIST_ITEM(link, struct name, by_node);
-	return NULL;
 }

@@ -4,23 +4,6 @@
 
 #include "nodes.h"
 
-/* For how long the host may use a name without a lookup. */
-enum lease { LEASE_NONE, LEASE_BRIEF, LEASE_LONG };
-
-struct name {
-	struct node *parent;
-	/* NULL for a name that the host knows to be missing, and for a displaced one whose node is forgotten. */
-	struct node *node;
-	uint8_t lease;
-	/* It no longer stands for the node at home. It is kept until the host has settled `serial`. */
-	uint8_t is_displaced;
-	/* The host has looked it up since it was displaced. */
-	uint8_t is_superseded;
-	uint32_t serial;
-	struct list by_text, by_parent, by_node, by_serial;
-	char text[];
-};
-
 /* The number of the last displacement. */
 extern uint32_t names_serial;
 
@@ -39,8 +22,8 @@ void name_drop(struct name *name);
 /* For a name that has changed behind the host's kernel. */
 void name_displace(struct name *name);
 
-/* Drops the displaced names by which no task on the host can reach a node any longer. */
-void names_settle(uint32_t serial);
+/* Returns the oldest displaced name if the host has settled it with this serial number, or else NULL. */
+struct name *names_next_settled(uint32_t serial);
 
 /*
  * For a directory that the host has forgotten. The host may have moved a child out of it while a task was in that
@@ -50,8 +33,5 @@ int names_keep_directory(struct node *directory);
 
 /* Drops the node's names and the names in it. */
 void names_drop_all(struct node *node);
-
-/* The node's newest name that is not displaced, or NULL. */
-struct name *node_name(const struct node *node);
 
 #endif

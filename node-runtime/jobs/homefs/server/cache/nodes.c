@@ -5,23 +5,18 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "../../process.h"
-#include "names.h"
-#include "proofs.h"
-#include "watches.h"
 
-enum { BUCKETS = 1 << 14, MAX_DEPTH = 2048 };
+enum { MAX_DEPTH = 2048 };
 
 int host_caches;
 struct node *nodes[MAX_NODES];
 unsigned node_count, max_descriptors;
 
-static struct list by_identity[BUCKETS];
 /* The open nodes that can be found again, indexed by `is_precious`. */
 static struct {
 	struct list list;
@@ -39,7 +34,17 @@ void nodes_start(int caches)
 	host_caches = caches;
 }
 
-static struct node *create(uint32_t slot, unsigned volume, int fd, const struct file_state *state)
+int nodes_are_full(void)
+{
+	return free_count == 0 && next_slot == MAX_NODES;
+}
+
+uint32_t nodes_take_slot(void)
+{
+	return free_count > 0 ? free_slots[--free_count] : next_slot++;
+}
+
+struct node *node_allocate(uint32_t slot, unsigned volume, int fd, const struct file_state *state)
 {
 	static uint64_t generation;
 	struct node *node = nodes[slot] = allocate(sizeof *node);
@@ -50,14 +55,6 @@ static struct node *create(uint32_t slot, unsigned volume, int fd, const struct 
 	node->is_precious = S_ISDIR(state->identity.type);
 	node_count++;
 	return node;
-}
-
-void nodes_add_root(unsigned volume, int fd)
-{
-	struct file_state state;
-	if (file_state_at(fd, "", &state) < 0)
-		die("cannot read the attributes of volume %u: %s", volume, strerror(errno));
-	create(volume + 1, volume, fd, &state);
 }
 
 struct node *nodes_after(uint32_t slot)
@@ -80,6 +77,14 @@ uint64_t node_id(const struct node *node)
 	return slot_id(node->slot);
 }
 
+struct name *node_name(const struct node *node)
+{
+	LIST_EACH (link, &node->names)
+		if (!LIST_ITEM(link, struct name, by_node)->is_displaced)
+			return LIST_ITEM(link, struct name, by_node);
+	return NULL;
+}
+
 int node_matches(const struct node *node, const struct file_state *state)
 {
 	const struct identity *own = &node->identity, *other = &state->identity;
@@ -92,6 +97,16 @@ static void keep_open(struct node *node)
 {
 	closable[node->closable_kind].count -= node->by_use.next != NULL;
 	list_remove(&node->by_use);
+}
+
+void node_free(struct node *node)
+{
+	keep_open(node);
+	if (node->fd >= 0)
+		close(node->fd);
+	nodes[free_slots[free_count++] = node->slot] = NULL;
+	node_count--;
+	free(node);
 }
 
 int node_is_closable(const struct node *node)
@@ -137,77 +152,6 @@ void nodes_close_all(void)
 			node_close(oldest(kind));
 }
 
-static struct node *find(struct list *bucket, unsigned volume, const struct file_state *state)
-{
-	LIST_EACH (link, bucket) {
-		struct node *node = LIST_ITEM(link, struct node, by_identity);
-		if (node->volume == volume && node_matches(node, state))
-			return node;
-	}
-	return NULL;
-}
-
-struct node *node_adopt(struct node *parent, int fd)
-{
-	struct file_state state;
-	int error = file_state_at(fd, "", &state) < 0 ? errno : free_count == 0 && next_slot == MAX_NODES ? ENFILE : 0;
-	if (error != 0) {
-		close(fd);
-		errno = error;
-		return NULL;
-	}
-	struct list *bucket = &by_identity[(state.identity.inode + 31 * state.identity.device) % BUCKETS];
-	struct node *node = find(bucket, parent->volume, &state);
-	if (node == NULL) {
-		node = create(free_count > 0 ? free_slots[--free_count] : next_slot++, parent->volume, fd, &state);
-		list_add(bucket, &node->by_identity);
-	} else if (node->fd < 0) {
-		node->fd = fd;
-	} else {
-		close(fd);
-	}
-	node->lookups++;
-	return node;
-}
-
-void node_detach(struct node *node)
-{
-	list_remove(&node->by_identity);
-}
-
-void node_forget(struct node *node, uint64_t lookups)
-{
-	node->lookups -= lookups < node->lookups ? lookups : node->lookups;
-	if (node->lookups > 0 || node->handle_count > 0 || node->is_recalled || node->slot <= MAX_VOLUMES ||
-	    names_keep_directory(node))
-		return;
-	names_drop_all(node);
-	keep_open(node);
-	list_remove(&node->by_identity);
-	list_remove(&node->by_lease);
-	watches_remove(node);
-	proofs_clear(node);
-	free(node->program);
-	if (node->fd >= 0)
-		close(node->fd);
-	nodes[free_slots[free_count++] = node->slot] = NULL;
-	node_count--;
-	free(node);
-}
-
-void node_hold(struct node *node)
-{
-	node->handle_count++;
-	node_touch(node);
-}
-
-void node_release(struct node *node)
-{
-	node->handle_count--;
-	node_touch(node);
-	node_forget(node, 0);
-}
-
 /* Renames at home can leave the recorded names in a cycle, so the depth is limited. */
 static int reopen(struct node *node, int depth)
 {
@@ -245,4 +189,12 @@ uint64_t node_inode_mask(const struct node *node)
 {
 	uint64_t difference = node->identity.device ^ nodes[node->volume + 1]->identity.device;
 	return difference * 0x9e3779b97f4a7c15ULL >> INODE_BITS << INODE_BITS;
+}
+
+int reopen_node(struct node *node, int flags)
+{
+	errno = EACCES;
+	if (!(S_ISDIR(node->identity.type) || (S_ISREG(node->identity.type) && !node->is_covered)) || node_fd(node) < 0)
+		return -1;
+	return open(FD_PATH(node->fd), flags | O_LARGEFILE | O_CLOEXEC);
 }

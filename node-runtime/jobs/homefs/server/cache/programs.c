@@ -12,8 +12,8 @@
 
 #include "../../extents.h"
 #include "../../process.h"
-#include "../handles.h"
 #include "invalidations.h"
+#include "lifetimes.h"
 #include "watches.h"
 
 struct program {

@@ -15,11 +15,11 @@
 #include <unistd.h>
 
 #include "../../process.h"
-#include "../handles.h"
 #include "../volumes.h"
 #include "../workers.h"
 #include "changes.h"
 #include "invalidations.h"
+#include "lifetimes.h"
 #include "programs.h"
 
 enum { MAX_EXTENTS = 1 << 20, MAX_FILE_EXTENTS = 1 << 16, MAX_WAITING = 4096 };

@@ -6,6 +6,7 @@
 
 #include "../../wire.h"
 #include "leases.h"
+#include "lifetimes.h"
 #include "rest.h"
 
 static unsigned recalled_count;
