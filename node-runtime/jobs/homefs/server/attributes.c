@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "cache/changes.h"
+#include "cache/host-cache.h"
 #include "cache/leases.h"
 #include "cache/programs.h"
-#include "cache/proofs.h"
 #include "handles.h"
 #include "protection.h"
 
@@ -22,7 +22,7 @@ int attributes_get(struct request *request)
 	*out = (struct fuse_attr_out){ 0 };
 	if (leases_describe(request->node, &out->attr) < 0)
 		return -errno;
-	request->node->reported_size = out->attr.size;
+	cache_on_attributes_sent(request->node, &out->attr);
 	out->attr_valid = leases_for_attributes(request->node);
 	return sizeof *out;
 }
@@ -58,7 +58,7 @@ static int resize(struct request *request)
 {
 	int result = attributes_get(request);
 	if (result >= 0)
-		request->node->host_size = (int64_t)((const struct fuse_attr_out *)request->out)->attr.size;
+		cache_on_resized(request->node, ((const struct fuse_attr_out *)request->out)->attr.size);
 	return result;
 }
 
@@ -69,7 +69,7 @@ int attributes_set(struct request *request)
 		return resize(request);
 	if (in->valid & FATTR_SIZE) {
 		programs_forget(request->node);
-		proofs_note_write(request->node);
+		cache_on_truncate(request->node);
 	}
 	if (change(request, in) < 0)
 		return -errno;
@@ -135,7 +135,7 @@ static int invalidate_after(struct request *request, int status)
 {
 	int result = checked(status);
 	if (result == 0 && host_caches) {
-		request->node->rights = 0;
+		cache_on_xattr_change(request->node);
 		request->ticket.flags |= FLAG_NEW_ATTRIBUTES;
 	}
 	return result;

@@ -9,10 +9,10 @@
 
 #include "cache/changes.h"
 #include "cache/freshness.h"
+#include "cache/host-cache.h"
 #include "cache/lifetimes.h"
 #include "cache/paths.h"
 #include "cache/programs.h"
-#include "cache/proofs.h"
 #include "covered.h"
 #include "entries.h"
 #include "protection.h"
@@ -59,7 +59,7 @@ static struct handle *add_handle(const struct request *request, int fd, uint32_t
 	int access = flags & O_RDWR ? O_RDWR : flags & O_WRONLY ? O_WRONLY : O_RDONLY;
 	handles[id] = (struct handle){ node, fd, access, (flags & O_APPEND) != 0, 0, request->head->gid, 0 };
 	node->opened[access]++;
-	node->is_precious |= node->is_system;
+	node->is_precious |= node->cache->is_system;
 	node_hold(node);
 	if (access != O_RDONLY)
 		programs_forget(node);
@@ -104,13 +104,10 @@ static int open_for_host(struct node *node, uint32_t flags)
 	return fd;
 }
 
-/* The kernel drops the contents and the size by itself, but another task's write may come before that. */
 static void note_truncation(struct node *node)
 {
 	changes_read(node);
-	proofs_note_write(node);
-	node->reported_size = 0;
-	node->host_size = node->handle_count == 1 ? 0 : UNKNOWN_SIZE;
+	cache_on_emptied(node);
 }
 
 static int can_cache_listing(struct node *node)

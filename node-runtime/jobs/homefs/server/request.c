@@ -4,7 +4,8 @@
 #include <errno.h>
 
 #include "../wire.h"
-#include "cache/leases.h"
+#include "cache/host-cache.h"
+#include "cache/names.h"
 
 int checked(long value)
 {
@@ -23,8 +24,8 @@ void reply(const struct ticket *ticket, struct node *subject, int result, const 
 	frame.serial = names_serial;
 	if (subject != NULL) {
 		frame.node = subject->slot;
-		frame.rights = leases_rights(subject);
-		subject->is_cached = 1;
+		frame.rights = cache_rights(subject);
+		cache_on_reply(subject);
 	}
 	if (ticket->flags & FLAG_ANSWERED)
 		wire_send(frame, NULL, 0, NULL, 0);

@@ -9,10 +9,10 @@
 
 #include "../covered.h"
 #include "follow.h"
+#include "host-cache.h"
 #include "invalidations.h"
 #include "native/clock.h"
 #include "programs.h"
-#include "proofs.h"
 #include "recalls.h"
 #include "watches.h"
 
@@ -32,13 +32,11 @@ void changes_check_at_barrier(struct node *node)
 
 static void note_change(struct node *node, enum extent_of_change extent)
 {
-	int drops = extent == WITH_CONTENTS && proofs_has_contents(node);
+	int drops = extent == WITH_CONTENTS && cache_has_contents(node);
 	if (programs_is_retired(node))
 		return;
-	node->is_outdated = 1;
-	node->rights = 0;
-	node->cached.quiet_stamp = 0;
-	if (node->is_cached || drops)
+	cache_on_home_change(node);
+	if (node->cache->is_cached || drops)
 		invalidate_node(node, drops ? WITH_CONTENTS : ATTRIBUTES_ONLY);
 }
 
@@ -92,7 +90,7 @@ static void apply(const struct inotify_event *event, struct node *node, struct n
 		programs_touch(node);
 	/* The host's own event may also stand for a change at home in the same moment. */
 	if (node == own) {
-		node->cached.quiet_stamp = 0;
+		cache_on_own_event(node);
 		changes_check_at_barrier(node);
 	} else {
 		note_change(node, (event->mask & ~IN_ISDIR) == IN_ATTRIB ? ATTRIBUTES_ONLY : WITH_CONTENTS);
@@ -132,19 +130,16 @@ void changes_read(struct node *own)
 
 void changes_gain_watch(struct node *node)
 {
-	node->has_unwatched_names = 0;
+	cache_on_watch_gained(node);
 	changes_check_children(node);
-	if (node->stamp != 0)
+	if (node->cache->stamp != 0)
 		changes_check_at_barrier(node);
 }
 
 /* The host keeps the contents. Its next open or description of the node shows whether they still hold. */
 void changes_lose_watch(struct node *node)
 {
-	node->is_outdated |= !is_older(node->changed_at, TIMESTAMP_STEP_S);
-	node->names_stamp = 0;
-	if (S_ISREG(node->identity.type))
-		node->cached.quiet_stamp = 0;
+	cache_on_watch_lost(node);
 	invalidate_node(node, ATTRIBUTES_ONLY);
 	LIST_EACH (link, &node->children) {
 		struct name *name = LIST_ITEM(link, struct name, by_parent);
@@ -153,9 +148,9 @@ void changes_lose_watch(struct node *node)
 		if (host_can_expire)
 			expire_name(name);
 		else
-			node->has_unwatched_names = 1;
+			cache_on_name_unwatched(node);
 	}
-	if (node->has_unwatched_names || node->handle_count > 0)
+	if (node->cache->has_unwatched_names || node->handle_count > 0)
 		changes_check_at_barrier(node);
 }
 
@@ -172,13 +167,13 @@ static void check_unsure(struct node *node)
 	follow_lost(node);
 	uint64_t stamp = stamp_of(&state.attributes);
 	int is_recent = !is_older((int64_t)state.attributes.ctime, TIMESTAMP_STEP_S);
-	if (node->has_unwatched_names && stamp != node->names_stamp) {
+	if (node->cache->has_unwatched_names && stamp != node->cache->names_stamp) {
 		changes_check_children(node);
-		node->names_stamp = is_recent ? 0 : stamp;
+		cache_on_names_checked(node, is_recent ? 0 : stamp);
 	}
 	/* The next open checks the contents. A file that is open already may be read without one. */
-	int is_changed = stamp != node->stamp || (node->watch < 0 && is_recent);
-	if (is_changed || (node->is_outdated && node->handle_count > 0))
+	int is_changed = stamp != node->cache->stamp || (node->watch < 0 && is_recent);
+	if (is_changed || (node->cache->is_outdated && node->handle_count > 0))
 		note_change(node, node->handle_count > 0 && node->program == NULL ? WITH_CONTENTS : ATTRIBUTES_ONLY);
 }
 
@@ -190,7 +185,8 @@ void changes_barrier(void)
 		struct node *node = LIST_ITEM(link, struct node, by_lease);
 		const struct name *name = node_name(node);
 		int is_watched = watches_cover(node) && (name == NULL || name->parent->watch >= 0);
-		int is_expired = time_until(node->leased_at + LEASE_MEMORY_MS) == 0 && !node->has_unwatched_names;
+		int is_expired =
+			time_until(node->leased_at + LEASE_MEMORY_MS) == 0 && !node->cache->has_unwatched_names;
 		if (is_watched || !is_expired || node->watch >= 0)
 			check_unsure(node);
 		if (is_watched || is_expired)
@@ -204,7 +200,7 @@ void changes_trim(void)
 	for (struct node *node; (node = nodes_next_to_close()) != NULL;) {
 		recalls_close(node);
 		struct name *name = node_name(node);
-		if (node_count > MAX_NODES / 4 && !node->is_precious && !node->is_system && name != NULL)
+		if (node_count > MAX_NODES / 4 && !node->is_precious && !node->cache->is_system && name != NULL)
 			invalidate_name(name->parent, name->text);
 	}
 }

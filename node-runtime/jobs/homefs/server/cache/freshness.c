@@ -3,6 +3,7 @@
 
 #include <sys/stat.h>
 
+#include "host-cache.h"
 #include "invalidations.h"
 #include "leases.h"
 #include "programs.h"
@@ -21,19 +22,16 @@ int freshness_ensure(struct node *node, struct ticket *ticket, const struct fuse
 	if (node_state(node, &state) < 0 || programs_check(node, attributes))
 		return length;
 	uint64_t stamp = stamp_of(attributes);
-	int is_resized = S_ISREG(attributes->mode) && node->host_size != (int64_t)attributes->size;
+	int is_resized = S_ISREG(attributes->mode) && node->cache->host_size != (int64_t)attributes->size;
 	/* The client opens a system file by itself again as soon as it is described, which may be before any proof. */
-	if (is_resized || leases_need_block(node, attributes) || node->is_outdated || node->stamp != stamp)
-		invalidate_node(node, node->is_system ? WITH_CONTENTS : ATTRIBUTES_ONLY);
-	if (is_resized) {
-		node->host_size = UNKNOWN_SIZE;
+	if (is_resized || leases_need_block(node, attributes) || node->cache->is_outdated ||
+	    node->cache->stamp != stamp)
+		invalidate_node(node, node->cache->is_system ? WITH_CONTENTS : ATTRIBUTES_ONLY);
+	if (is_resized)
 		invalidate_size(node);
-	}
-	node->is_outdated = 0;
-	node->stamp = stamp;
-	node->changed_at = (int64_t)attributes->ctime;
+	cache_on_refreshed(node, attributes);
 	int result = reads ? proofs_check(node, stamp, ticket, out) : length;
-	if (node->rights == 0 || node->is_system)
+	if (node->cache->rights == 0 || node->cache->is_system)
 		leases_describe(node, attributes);
 	return result;
 }

@@ -4,8 +4,7 @@
 #include <string.h>
 
 #include "../../wire.h"
-#include "leases.h"
-#include "proofs.h"
+#include "host-cache.h"
 
 static struct frame frame_for(const struct node *node, enum frame_type type)
 {
@@ -22,15 +21,14 @@ void invalidate_node(struct node *node, enum extent_of_change extent)
 	} out = { { sizeof out, FUSE_NOTIFY_INVAL_INODE, 0 },
 		  { .ino = node_id(node), .off = extent == WITH_CONTENTS ? 0 : -1 } };
 	struct frame frame = frame_for(node, FRAME_INVALIDATE);
-	node->rights = node->is_cached = 0;
-	if (extent == WITH_CONTENTS)
-		proofs_clear(node);
-	frame.rights = leases_rights(node);
+	cache_on_invalidated(node, extent);
+	frame.rights = cache_rights(node);
 	wire_send(frame, &out, sizeof out, NULL, 0);
 }
 
-void invalidate_size(const struct node *node)
+void invalidate_size(struct node *node)
 {
+	cache_on_resize_sent(node);
 	wire_send(frame_for(node, FRAME_RESIZE), NULL, 0, NULL, 0);
 }
 

@@ -2,14 +2,13 @@
 #ifndef HOMEFS_INVALIDATIONS_H
 #define HOMEFS_INVALIDATIONS_H
 
+#include "host-cache.h"
 #include "names.h"
-
-enum extent_of_change { ATTRIBUTES_ONLY, WITH_CONTENTS };
 
 void invalidate_node(struct node *node, enum extent_of_change extent);
 
 /* Makes the kernel store the node's size, which an invalidation only marks as old. */
-void invalidate_size(const struct node *node);
+void invalidate_size(struct node *node);
 
 /* Displaces the name, if it is recorded. An invalidation also detaches the mounts on it. */
 void invalidate_name(struct node *directory, const char *text);

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "changes.h"
+#include "host-cache.h"
 #include "invalidations.h"
 #include "paths.h"
 #include "programs.h"
@@ -14,34 +15,12 @@
 
 static const uint64_t SECONDS[] = { [LEASE_NONE] = 0, [LEASE_BRIEF] = 1, [LEASE_LONG] = 1 << 30 };
 
-static void update_rights(struct node *node, const struct fuse_attr *attributes)
+static uint8_t permissions_of(const struct node *node)
 {
-	const struct name *name = node_name(node);
-	int is_root = node_id(node) == FUSE_ROOT_ID;
-	uint8_t rights = RIGHT_KNOWN;
+	uint8_t permissions = 0;
 	for (int bit = X_OK; bit <= R_OK; bit *= 2)
-		rights |= access(FD_PATH(node->fd), bit) == 0 ? bit : 0;
-	node->is_system = attributes->uid == 0 && (!(rights & W_OK) || S_ISLNK(attributes->mode)) &&
-	                  (is_root || (name != NULL && name->parent->is_system));
-	int is_current = !node->is_outdated && (!S_ISREG(attributes->mode) || node->host_size != UNKNOWN_SIZE);
-	if (node->is_system && is_current && (is_root || name->parent->watch >= 0))
-		rights |= RIGHT_SYSTEM;
-	node->rights = watches_cover(node) && !(node->is_covered && !S_ISDIR(attributes->mode)) ? rights : 0;
-	if ((node->rights & RIGHT_SYSTEM) && (S_ISREG(attributes->mode) || S_ISDIR(attributes->mode)))
-		node->host_may_open = 1;
-}
-
-/* The kernel ignores attributes that race with an invalidation or a write, so only the first ones are certain. */
-static void note_described(struct node *node, const struct fuse_attr *attributes)
-{
-	uint64_t stamp = stamp_of(attributes);
-	if (node->stamp == 0)
-		node->host_size = (int64_t)attributes->size;
-	else if (node->host_size != (int64_t)attributes->size)
-		node->host_size = UNKNOWN_SIZE;
-	node->is_outdated |= node->stamp != 0 && node->stamp != stamp;
-	node->stamp = stamp;
-	node->changed_at = (int64_t)attributes->ctime;
+		permissions |= access(FD_PATH(node->fd), bit) == 0 ? bit : 0;
+	return permissions;
 }
 
 int leases_need_block(const struct node *node, const struct fuse_attr *attributes)
@@ -61,10 +40,8 @@ int leases_describe(struct node *node, struct fuse_attr *attributes)
 	attributes->ino ^= node_inode_mask(node);
 	if (leases_need_block(node, attributes))
 		attributes->blocks = 1;
-	if (host_caches && !is_retired) {
-		note_described(node, attributes);
-		update_rights(node, attributes);
-	}
+	if (host_caches && !is_retired)
+		cache_on_described(node, attributes, permissions_of(node), watches_cover(node));
 	return 0;
 }
 
@@ -89,9 +66,9 @@ static int is_leased(const struct name *name)
 static enum lease lease_of(const struct node *directory, const char *text, const struct node *node)
 {
 	int is_checked = node == NULL || S_ISDIR(node->identity.type) || S_ISREG(node->identity.type);
-	if (!directory->is_system && (!is_checked || name_find_displaced(directory, text) != NULL))
+	if (!directory->cache->is_system && (!is_checked || name_find_displaced(directory, text) != NULL))
 		return LEASE_NONE;
-	if (!directory->is_system && paths_are_retried() && !is_leased(name_find(directory, text)))
+	if (!directory->cache->is_system && paths_are_retried() && !is_leased(name_find(directory, text)))
 		return LEASE_NONE;
 	return directory->watch >= 0 ? LEASE_LONG : LEASE_BRIEF;
 }
@@ -100,7 +77,7 @@ uint64_t leases_for_name(struct node *directory, const char *text, struct node *
 {
 	struct fuse_attr attributes;
 	/* A volume's root is never looked up, and the class of a file depends on that of its directory. */
-	if (directory->stamp == 0)
+	if (directory->cache->stamp == 0)
 		leases_describe(directory, &attributes);
 	watches_use(directory);
 	struct name *earlier = name_find(directory, text);
@@ -121,11 +98,7 @@ void leases_move_name(struct node *directory, const char *text, struct node *nod
 		return invalidate_name(directory, text);
 	if (directory->watch >= 0)
 		return;
-	directory->has_unwatched_names |= lease == LEASE_LONG;
+	if (lease == LEASE_LONG)
+		cache_on_name_unwatched(directory);
 	changes_check_at_barrier(lease == LEASE_LONG ? directory : node);
-}
-
-uint8_t leases_rights(const struct node *node)
-{
-	return node->rights | (list_is_empty(&node->lock_holders) ? 0 : RIGHT_LOCKED);
 }

@@ -19,7 +19,4 @@ uint64_t leases_for_name(struct node *directory, const char *text, struct node *
 /* Records a name to which the host's kernel has moved a cached one with this lease. */
 void leases_move_name(struct node *directory, const char *text, struct node *node, enum lease lease);
 
-/* The node's rights as a frame carries them. */
-uint8_t leases_rights(const struct node *node);
-
 #endif

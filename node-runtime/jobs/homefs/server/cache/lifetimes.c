@@ -7,20 +7,27 @@
 #include <unistd.h>
 
 #include "../../process.h"
+#include "host-cache.h"
 #include "names.h"
-#include "proofs.h"
 #include "watches.h"
 
 enum { BUCKETS = 1 << 14 };
 
 static struct list by_identity[BUCKETS];
 
+static struct node *create(uint32_t slot, unsigned volume, int fd, const struct file_state *state)
+{
+	struct node *node = node_allocate(slot, volume, fd, state);
+	cache_create(node);
+	return node;
+}
+
 void nodes_add_root(unsigned volume, int fd)
 {
 	struct file_state state;
 	if (file_state_at(fd, "", &state) < 0)
 		die("cannot read the attributes of volume %u: %s", volume, strerror(errno));
-	node_allocate(volume + 1, volume, fd, &state);
+	create(volume + 1, volume, fd, &state);
 }
 
 static struct node *find(struct list *bucket, unsigned volume, const struct file_state *state)
@@ -45,7 +52,7 @@ struct node *node_adopt(struct node *parent, int fd)
 	struct list *bucket = &by_identity[(state.identity.inode + 31 * state.identity.device) % BUCKETS];
 	struct node *node = find(bucket, parent->volume, &state);
 	if (node == NULL) {
-		node = node_allocate(nodes_take_slot(), parent->volume, fd, &state);
+		node = create(nodes_take_slot(), parent->volume, fd, &state);
 		list_add(bucket, &node->by_identity);
 	} else if (node->fd < 0) {
 		node->fd = fd;
@@ -71,7 +78,7 @@ void node_forget(struct node *node, uint64_t lookups)
 	list_remove(&node->by_identity);
 	list_remove(&node->by_lease);
 	watches_remove(node);
-	proofs_clear(node);
+	cache_free(node);
 	free(node->program);
 	node_free(node);
 }

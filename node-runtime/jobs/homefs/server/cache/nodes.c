@@ -51,7 +51,6 @@ struct node *node_allocate(uint32_t slot, unsigned volume, int fd, const struct 
 	*node = (struct node){ .slot = slot, .volume = (uint8_t)volume, .fd = fd, .watch = -1 };
 	node->identity = state->identity;
 	node->generation = ++generation;
-	node->host_size = UNKNOWN_SIZE;
 	node->is_precious = S_ISDIR(state->identity.type);
 	node_count++;
 	return node;

@@ -12,6 +12,7 @@
 
 #include "../../extents.h"
 #include "../../process.h"
+#include "host-cache.h"
 #include "invalidations.h"
 #include "lifetimes.h"
 #include "watches.h"
@@ -97,7 +98,7 @@ void programs_overwrite(struct node *node)
 {
 	if (node->program == NULL || node->program->is_retired)
 		return;
-	if (node->opened[O_RDONLY] == 0 && !node->is_system)
+	if (node->opened[O_RDONLY] == 0 && !node->cache->is_system)
 		return programs_forget(node);
 	if (is_only_touched(node))
 		return;

@@ -1,5 +1,5 @@
 /*
- * Records what the host has of each file, and proves at an open or a lock that this still holds.
+ * Proves at an open or a lock that the contents which the host has cached are still those of the file.
  *
  * A write through a mapping causes no event, and changes the file's times only if it makes a clean page dirty. So the
  * proof is a comparison of hashes. It need not be repeated for a quiet file: one that is watched, and whose pages were
@@ -18,11 +18,12 @@
 #include "../volumes.h"
 #include "../workers.h"
 #include "changes.h"
+#include "host-cache.h"
 #include "invalidations.h"
 #include "lifetimes.h"
 #include "programs.h"
 
-enum { MAX_EXTENTS = 1 << 20, MAX_FILE_EXTENTS = 1 << 16, MAX_WAITING = 4096 };
+enum { MAX_WAITING = 4096 };
 /* A thread takes longer to wake than this much takes to compare. */
 enum { INLINE_BYTES = 128 * 1024 };
 /* After this many comparisons, fetching a large file again would have been cheaper. Locks are more frequent than opens.
@@ -43,61 +44,15 @@ struct proof {
 
 /* The proofs that wait for earlier reads. */
 static struct list waiting;
-static unsigned extent_count, waiting_count;
+static unsigned waiting_count;
 static uint64_t read_count;
-
-int proofs_has_contents(const struct node *node)
-{
-	return node->cached.count > 0 || node->cached.is_unprovable || node->cached.pending_reads > 0;
-}
-
-static void drop_extents(struct cached_contents *cached)
-{
-	extent_count -= cached->capacity;
-	free(cached->extents);
-	cached->extents = NULL;
-	cached->count = cached->capacity = 0;
-}
-
-void proofs_clear(struct node *node)
-{
-	drop_extents(&node->cached);
-	node->cached = (struct cached_contents){ .pending_reads = node->cached.pending_reads };
-}
-
-void proofs_note_write(struct node *node)
-{
-	proofs_clear(node);
-	node->cached.is_unprovable = 1;
-}
 
 /* A directory cannot be mapped, so its stamp is proof enough. */
 void proofs_note_listing(struct node *node)
 {
 	struct file_state state;
 	int is_old = node_state(node, &state) == 0 && is_older((int64_t)state.attributes.ctime, TIMESTAMP_STEP_S);
-	uint64_t stamp = is_old ? stamp_of(&state.attributes) : 0;
-	node->cached.quiet_stamp = !proofs_has_contents(node) || node->cached.quiet_stamp == stamp ? stamp : 0;
-	node->cached.is_unprovable = 1;
-}
-
-static void add_extent(struct cached_contents *cached, const struct extent *extent)
-{
-	if (cached->count == cached->capacity && !cached->is_unprovable) {
-		unsigned more = cached->capacity == 0 ? 1 : cached->capacity;
-		int has_room = cached->capacity < MAX_FILE_EXTENTS && extent_count + more <= MAX_EXTENTS;
-		void *larger = has_room ? realloc(cached->extents, (cached->capacity + more) * sizeof *extent) : NULL;
-		cached->is_unprovable = larger == NULL;
-		if (larger == NULL)
-			return drop_extents(cached);
-		cached->extents = larger;
-		cached->capacity += more;
-		extent_count += more;
-	}
-	if (cached->is_unprovable)
-		return;
-	cached->extents[cached->count++] = *extent;
-	cached->bytes += extent->length;
+	cache_on_listed(node, is_old ? stamp_of(&state.attributes) : 0);
 }
 
 static void drop_contents(struct node *node)
@@ -122,8 +77,8 @@ static void conclude(struct work *work, int is_same)
 	changes_read(NULL);
 	if (is_same <= 0)
 		drop_contents(node);
-	else if (node->watch >= 0 && !node->is_outdated && node->stamp == proof->stamp)
-		node->cached.quiet_stamp = proof->stamp;
+	else
+		cache_on_proved(node, proof->stamp);
 	reply(&work->ticket, node, proof->length, &proof->out);
 	free(proof->extents);
 }
@@ -131,13 +86,13 @@ static void conclude(struct work *work, int is_same)
 static int can_become_quiet(const struct node *node)
 {
 	return node->watch >= 0 && volumes[node->volume].dates_mapped_writes &&
-	       is_older(node->changed_at, WRITTEN_BACK_S);
+	       is_older(node->cache->changed_at, WRITTEN_BACK_S);
 }
 
 static void submit(struct proof *proof)
 {
 	struct node *node = proof->work.node;
-	const struct cached_contents *cached = &node->cached;
+	const struct cached_contents *cached = &node->cache->contents;
 	if (cached->pending_reads > 0 || !can_become_quiet(node))
 		proof->stamp = 0;
 	proof->count = cached->count;
@@ -152,15 +107,13 @@ static void submit(struct proof *proof)
 
 uint64_t proofs_begin_read(struct node *node)
 {
-	node->cached.pending_reads++;
+	cache_on_read_begun(node);
 	return ++read_count;
 }
 
 void proofs_end_read(struct node *node, uint64_t number, const struct extent *extent)
 {
-	node->cached.pending_reads--;
-	if (extent != NULL && extent->length > 0)
-		add_extent(&node->cached, extent);
+	cache_on_read_ended(node, extent);
 	LIST_EACH (link, &waiting) {
 		struct proof *proof = LIST_ITEM(link, struct proof, link);
 		if (proof->work.node != node || number > proof->last_read || --proof->reads_left > 0)
@@ -174,17 +127,22 @@ void proofs_end_read(struct node *node, uint64_t number, const struct extent *ex
 
 static int is_worth_comparing(struct node *node, int is_lock)
 {
-	struct cached_contents *cached = &node->cached;
-	int is_large = cached->bytes > (is_lock ? LARGE_FOR_LOCK : LARGE_FOR_OPEN);
-	return !cached->is_unprovable && !(is_large && cached->comparisons++ >= MAX_COMPARISONS) &&
-	       waiting_count < MAX_WAITING && workers_have_room();
+	const struct cached_contents *cached = &node->cache->contents;
+	if (cached->is_unprovable)
+		return 0;
+	if (cached->bytes > (is_lock ? LARGE_FOR_LOCK : LARGE_FOR_OPEN)) {
+		cache_on_costly_proof(node);
+		if (cached->comparisons > MAX_COMPARISONS)
+			return 0;
+	}
+	return waiting_count < MAX_WAITING && workers_have_room();
 }
 
 int proofs_check(struct node *node, uint64_t stamp, const struct ticket *ticket, const struct fuse_open_out *out)
 {
-	const struct cached_contents *cached = &node->cached;
+	const struct cached_contents *cached = &node->cache->contents;
 	int length = out == NULL ? 0 : sizeof *out;
-	if (!proofs_has_contents(node) || cached->quiet_stamp == stamp)
+	if (!cache_has_contents(node) || cached->quiet_stamp == stamp)
 		return length;
 	int fd = is_worth_comparing(node, out == NULL) ? reopen_node(node, O_RDONLY) : -1;
 	if (fd < 0 || (cached->pending_reads == 0 && cached->bytes <= INLINE_BYTES && !can_become_quiet(node))) {

@@ -1,17 +1,9 @@
-/* Records what the host has of each file, and proves at an open or a lock that this still holds. */
+/* Proves at an open or a lock that the contents which the host has cached are still those of the file. */
 #ifndef HOMEFS_PROOFS_H
 #define HOMEFS_PROOFS_H
 
 #include "../../extents.h"
 #include "../request.h"
-
-int proofs_has_contents(const struct node *node);
-
-/* Notes that the host has dropped the contents. */
-void proofs_clear(struct node *node);
-
-/* Notes that the host has changed the contents. */
-void proofs_note_write(struct node *node);
 
 /* Call it before the host gets a part of a listing that it caches. */
 void proofs_note_listing(struct node *node);

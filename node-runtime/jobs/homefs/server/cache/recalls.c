@@ -5,7 +5,7 @@
 #include "recalls.h"
 
 #include "../../wire.h"
-#include "leases.h"
+#include "host-cache.h"
 #include "lifetimes.h"
 #include "rest.h"
 
@@ -13,12 +13,11 @@ static unsigned recalled_count;
 
 void recalls_close(struct node *node)
 {
-	if (!node->host_may_open)
+	if (!node->cache->host_may_open)
 		return node_close(node);
 	struct frame frame = { .type = FRAME_RECALL, .volume = node->volume, .node = node->slot };
-	node->host_may_open = 0;
-	node->rights &= ~RIGHT_SYSTEM;
-	frame.rights = leases_rights(node);
+	cache_on_recalled(node);
+	frame.rights = cache_rights(node);
 	/* A resting server has no jobs. A busy one needs its other descriptors for handles. */
 	if (is_resting || recalled_count >= max_descriptors / 4) {
 		frame.flags = FLAG_ANSWERED;
@@ -38,7 +37,7 @@ void recalls_finish(struct node *node)
 	node->is_recalled = 0;
 	recalled_count--;
 	/* The host may have got its right again since the recall. */
-	if (!node->host_may_open && node_is_closable(node))
+	if (!node->cache->host_may_open && node_is_closable(node))
 		node_close(node);
 	node_touch(node);
 	node_forget(node, 0);

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "changes.h"
+#include "host-cache.h"
 #include "invalidations.h"
 #include "watches.h"
 
@@ -13,7 +14,7 @@ int is_resting;
 static int is_public(struct node *node)
 {
 	struct file_state state;
-	return node->is_system && node_state(node, &state) == 0 && (state.attributes.mode & S_IROTH) &&
+	return node->cache->is_system && node_state(node, &state) == 0 && (state.attributes.mode & S_IROTH) &&
 	       (!S_ISDIR(state.attributes.mode) || (state.attributes.mode & S_IXOTH));
 }
 
@@ -35,7 +36,7 @@ int rest_begin(void)
 	for (struct node *node = nodes_after(0); node != NULL; node = nodes_after(node->slot)) {
 		if (!is_public(node))
 			withdraw(node);
-		node->is_outdated |= !is_older(node->changed_at, TIMESTAMP_STEP_S);
+		cache_on_rest(node);
 		changes_trim();
 	}
 	/* An open descriptor would keep a deleted file on the disk. */
