@@ -61,10 +61,7 @@ void invalidate_name(struct node *directory, const char *text)
 void expire_name(struct name *name)
 {
 	send_name(name->parent, name->text, EXPIRE_ONLY);
-	if (name->node == NULL)
-		name_drop(name);
-	else
-		name->lease = LEASE_BRIEF;
+	name_expire(name);
 }
 
 void send_follow(const struct node *directory, const char *from, const char *to)

@@ -67,6 +67,25 @@ void name_displace(struct name *name)
 	node_touch(name->node);
 }
 
+void name_expire(struct name *name)
+{
+	if (name->node == NULL)
+		name_drop(name);
+	else
+		name->lease = LEASE_BRIEF;
+}
+
+const struct name *name_note_missing(struct node *directory, const char *text)
+{
+	struct name *name = name_find(directory, text);
+	if (name != NULL)
+		name_displace(name);
+	if ((name = name_find_displaced(directory, text)) == NULL)
+		return NULL;
+	name->is_superseded = 1;
+	return name->lease == LEASE_LONG ? NULL : name;
+}
+
 struct name *names_next_settled(uint32_t serial)
 {
 	if (list_is_empty(&displaced))

@@ -1,4 +1,16 @@
-/* The names that the host's kernel may have cached, so that the server can tell which of them a change has outdated. */
+/*
+ * The names that the host's kernel may have cached, so that the server can tell which of them a change has outdated.
+ * Only this module changes a struct name. The arrows are its functions, without their prefix.
+ *
+ *   none      -- set -----------------------------------------------> leased
+ *   leased    -- expire --------------------------------------------> leased briefly
+ *   leased    -- drop, when the host removes it --------------------> none
+ *   leased    -- displace or note_missing, after a change at home --> displaced
+ *   displaced -- set or note_missing with the same text ------------> displaced and superseded
+ *   displaced -- drop, when the host has settled it ----------------> none
+ *
+ * A missing name leads to no node, so it is dropped instead of being expired or displaced.
+ */
 #ifndef HOMEFS_NAMES_H
 #define HOMEFS_NAMES_H
 
@@ -21,6 +33,12 @@ void name_drop(struct name *name);
 
 /* For a name that has changed behind the host's kernel. */
 void name_displace(struct name *name);
+
+/* For a name that the host must look up again before its next use. This frees a missing name. */
+void name_expire(struct name *name);
+
+/* For a failed lookup. Returns the name's last record if the kernel may be asking because its lease ended, or NULL. */
+const struct name *name_note_missing(struct node *directory, const char *text);
 
 /* Returns the oldest displaced name if the host has settled it with this serial number, or else NULL. */
 struct name *names_next_settled(uint32_t serial);
