@@ -9,6 +9,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "cache/barrier.h"
 #include "cache/changes.h"
 #include "cache/host-cache.h"
 #include "cache/leases.h"
@@ -96,7 +97,7 @@ int attributes_of_volume(struct request *request)
 {
 	struct statfs state;
 	if (host_caches)
-		changes_barrier();
+		barrier_run();
 	request->ticket.flags |= FLAG_BARRIER;
 	if (fstatfs(request->fd >= 0 ? request->fd : nodes[request->node->volume + 1]->fd, &state) < 0)
 		return -errno;

@@ -11,8 +11,6 @@
 #include <unistd.h>
 
 #include "../process.h"
-#include "cache/changes.h"
-#include "cache/invalidations.h"
 #include "native/io.h"
 #include "subpaths.h"
 
@@ -151,21 +149,16 @@ int covered_test(unsigned volume, int fd, const char *text)
 	return lies_under_mount(volume, fd);
 }
 
-void covered_review(void)
+int covered_take_change(void)
 {
 	if (table_fd >= 0 && poll(&(struct pollfd){ table_fd, POLLPRI, 0 }, 1, 0) > 0)
 		reload();
-	if (!has_changed)
-		return;
+	int had_changed = has_changed;
 	has_changed = 0;
-	for (struct node *node = nodes_after(0); node != NULL; node = nodes_after(node->slot)) {
-		const struct name *name = node_name(node);
-		int is_covered = name != NULL && has_point(&sources[node->volume], name->text, 0) &&
-		                 lies_under_mount(node->volume, node_fd(node));
-		if (name == NULL || is_covered == node->is_covered)
-			continue;
-		node->is_covered = (uint8_t)is_covered;
-		invalidate_node(node, WITH_CONTENTS);
-		changes_check_children(node);
-	}
+	return had_changed;
+}
+
+int covered_test_node(struct node *node, const char *text)
+{
+	return has_point(&sources[node->volume], text, 0) && lies_under_mount(node->volume, node_fd(node));
 }

@@ -10,7 +10,10 @@ int covered_add_volume(unsigned volume, unsigned mount_id, const char *path);
 /* Whether a mount lies on the file of this descriptor, which has the name `text`. */
 int covered_test(unsigned volume, int fd, const char *text);
 
-/* Updates the nodes if home's mounts have changed. */
-void covered_review(void);
+/* Returns whether home's mount points have changed since the last call. */
+int covered_take_change(void);
+
+/* Like covered_test, but with the mounts as they were last read. It opens the node only if that is necessary. */
+int covered_test_node(struct node *node, const char *text);
 
 #endif

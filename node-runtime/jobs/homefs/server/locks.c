@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cache/barrier.h"
 #include "cache/changes.h"
 #include "cache/freshness.h"
 #include "handles.h"
@@ -46,7 +47,7 @@ static int try_lock(struct node *node, const struct fuse_lk_in *in, uint32_t job
 	 */
 	if (host_caches && holders_is_database_byte(node, in)) {
 		if (!had_database)
-			changes_barrier();
+			barrier_run();
 		ticket->flags |= FLAG_BARRIER;
 	}
 	return had_database ? 0 : freshness_ensure(node, ticket, NULL, 1);

@@ -14,8 +14,10 @@
 #include "cache/changes.h"
 #include "cache/lifetimes.h"
 #include "cache/nodes.h"
+#include "cache/recalls.h"
 #include "cache/rest.h"
 #include "cache/watches.h"
+#include "cache/watching.h"
 #include "dispatch.h"
 #include "handover.h"
 #include "locks.h"
@@ -121,7 +123,7 @@ void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host,
 		if (fds[POLL_CHANGES].revents != 0)
 			changes_read(NULL);
 		if (fds[POLL_BUDGET].revents != 0)
-			watches_review();
+			watching_review();
 		if (fds[POLL_WORKERS].revents != 0)
 			workers_collect();
 		if (fds[POLL_WIRE].revents & ~POLLOUT)
@@ -132,6 +134,6 @@ void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host,
 			die("the host's client has ended");
 		if (fds[POLL_LISTENER].revents != 0)
 			accept_host(listener, host, &newcomer);
-		changes_trim();
+		recalls_trim(is_resting);
 	}
 }

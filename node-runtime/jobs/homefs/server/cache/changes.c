@@ -7,13 +7,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "../covered.h"
 #include "follow.h"
 #include "host-cache.h"
 #include "invalidations.h"
 #include "native/clock.h"
 #include "programs.h"
-#include "recalls.h"
 #include "watches.h"
 
 /* A lease begins when its reply arrives, so a barrier checks the leases of a longer time than they last. */
@@ -177,10 +175,8 @@ static void check_unsure(struct node *node)
 		note_change(node, node->handle_count > 0 && node->program == NULL ? WITH_CONTENTS : ATTRIBUTES_ONLY);
 }
 
-void changes_barrier(void)
+void changes_check_unsure(void)
 {
-	watches_review();
-	covered_review();
 	LIST_EACH (link, &unsure) {
 		struct node *node = LIST_ITEM(link, struct node, by_lease);
 		const struct name *name = node_name(node);
@@ -191,16 +187,5 @@ void changes_barrier(void)
 			check_unsure(node);
 		if (is_watched || is_expired)
 			list_remove(link);
-	}
-}
-
-/* A kernel with much memory would never forget a file. Jobs have mounts only on directories and system files. */
-void changes_trim(void)
-{
-	for (struct node *node; (node = nodes_next_to_close()) != NULL;) {
-		recalls_close(node);
-		struct name *name = node_name(node);
-		if (node_count > MAX_NODES / 4 && !node->is_precious && !node->cache->is_system && name != NULL)
-			invalidate_name(name->parent, name->text);
 	}
 }

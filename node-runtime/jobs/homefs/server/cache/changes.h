@@ -20,10 +20,7 @@ void changes_check_at_barrier(struct node *node);
 void changes_gain_watch(struct node *node);
 void changes_lose_watch(struct node *node);
 
-/* Invalidates all that may have changed before now. */
-void changes_barrier(void);
-
-/* Closes descriptors, and makes the host forget files, while there are too many. Call it between requests. */
-void changes_trim(void);
+/* Checks the nodes that changes_check_at_barrier has listed. */
+void changes_check_unsure(void);
 
 #endif

@@ -5,13 +5,11 @@
 #define _GNU_SOURCE
 #include "follow.h"
 
-#include <errno.h>
+#include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#include "../entries.h"
 #include "invalidations.h"
-#include "leases.h"
 
 static int path_of(const struct name *name, char path[PATH_MAX])
 {
@@ -51,31 +49,4 @@ void follow_lost(struct node *node)
 		return;
 	send_follow(list_is_empty(&node->names) ? node : LIST_ITEM(node->names.next, struct name, by_node)->parent,
 	            NULL, path);
-}
-
-/* Returns the displaced name, if the kernel's name with this text can only stand for its file. */
-static const struct name *old_name(const struct request *request)
-{
-	const struct name *name = name_find_displaced(request->node, request->name);
-	int is_valid = name != NULL && !name->is_superseded && name->node != NULL && S_ISREG(name->node->identity.type);
-	return is_valid && name_find(request->node, request->name) == NULL ? name : NULL;
-}
-
-int follow_look_up(struct request *request)
-{
-	const struct name *name = old_name(request);
-	return name == NULL ? -ENOENT : entries_answer_again(request, name->node);
-}
-
-int follow_rename(struct request *request)
-{
-	struct file_state state;
-	const struct name *name = old_name(request);
-	struct node *directory =
-		node_at(request->ticket.volume, ((const struct fuse_rename_in *)request->body)->newdir);
-	if (name == NULL || directory == NULL || directory->is_covered || node_fd(directory) < 0 ||
-	    file_state_at(directory->fd, request->second, &state) < 0 || !node_matches(name->node, &state))
-		return -EPERM;
-	leases_move_name(directory, request->second, name->node, name->lease);
-	return 0;
 }

@@ -2,7 +2,6 @@
 #ifndef HOMEFS_FOLLOW_H
 #define HOMEFS_FOLLOW_H
 
-#include "../request.h"
 #include "names.h"
 
 /* Call it before the name is invalidated. */
@@ -13,8 +12,5 @@ void follow_name(const struct name *name);
 
 /* Does nothing unless the node is a directory that has lost its name and still exists. */
 void follow_lost(struct node *node);
-
-/* The operations for the requests with FLAG_RENAMING. They change nothing at home. */
-operation follow_look_up, follow_rename;
 
 #endif

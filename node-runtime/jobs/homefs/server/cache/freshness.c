@@ -8,7 +8,7 @@
 #include "leases.h"
 #include "programs.h"
 #include "proofs.h"
-#include "watches.h"
+#include "watching.h"
 
 int freshness_ensure(struct node *node, struct ticket *ticket, const struct fuse_open_out *out, int reads)
 {
@@ -18,7 +18,7 @@ int freshness_ensure(struct node *node, struct ticket *ticket, const struct fuse
 	if (!host_caches || programs_is_retired(node))
 		return length;
 	ticket->flags |= FLAG_ORDERED;
-	watches_use(node);
+	watching_use(node);
 	if (node_state(node, &state) < 0 || programs_check(node, attributes))
 		return length;
 	uint64_t stamp = stamp_of(attributes);

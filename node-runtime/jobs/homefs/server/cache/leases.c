@@ -12,6 +12,7 @@
 #include "paths.h"
 #include "programs.h"
 #include "watches.h"
+#include "watching.h"
 
 static const uint64_t SECONDS[] = { [LEASE_NONE] = 0, [LEASE_BRIEF] = 1, [LEASE_LONG] = 1 << 30 };
 
@@ -32,7 +33,7 @@ int leases_describe(struct node *node, struct fuse_attr *attributes)
 {
 	struct file_state state;
 	if (!programs_is_retired(node))
-		watches_use(node);
+		watching_use(node);
 	if (node_state(node, &state) < 0)
 		return -1;
 	int is_retired = programs_check(node, &state.attributes);
@@ -79,7 +80,7 @@ uint64_t leases_for_name(struct node *directory, const char *text, struct node *
 	/* A volume's root is never looked up, and the class of a file depends on that of its directory. */
 	if (directory->cache->stamp == 0)
 		leases_describe(directory, &attributes);
-	watches_use(directory);
+	watching_use(directory);
 	struct name *earlier = name_find(directory, text);
 	if (earlier != NULL && earlier->node != node)
 		name_displace(earlier);
@@ -93,7 +94,7 @@ uint64_t leases_for_name(struct node *directory, const char *text, struct node *
 
 void leases_move_name(struct node *directory, const char *text, struct node *node, enum lease lease)
 {
-	watches_use(directory);
+	watching_use(directory);
 	if (node == NULL || name_set(directory, text, node, lease) == NULL)
 		return invalidate_name(directory, text);
 	if (directory->watch >= 0)

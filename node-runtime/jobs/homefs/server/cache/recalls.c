@@ -6,12 +6,13 @@
 
 #include "../../wire.h"
 #include "host-cache.h"
+#include "invalidations.h"
 #include "lifetimes.h"
-#include "rest.h"
 
 static unsigned recalled_count;
 
-void recalls_close(struct node *node)
+/* Closes the node's descriptor. If the host may have opened the node by itself, that waits for its FRAME_UNUSED. */
+static void close_or_recall(struct node *node, int is_resting)
 {
 	if (!node->cache->host_may_open)
 		return node_close(node);
@@ -41,4 +42,15 @@ void recalls_finish(struct node *node)
 		node_close(node);
 	node_touch(node);
 	node_forget(node, 0);
+}
+
+/* A kernel with much memory would never forget a file. Jobs have mounts only on directories and system files. */
+void recalls_trim(int is_resting)
+{
+	for (struct node *node; (node = nodes_next_to_close()) != NULL;) {
+		close_or_recall(node, is_resting);
+		struct name *name = node_name(node);
+		if (node_count > MAX_NODES / 4 && !node->is_precious && !node->cache->is_system && name != NULL)
+			invalidate_name(name->parent, name->text);
+	}
 }

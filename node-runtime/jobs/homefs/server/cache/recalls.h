@@ -4,8 +4,8 @@
 
 #include "nodes.h"
 
-/* Closes the node's descriptor. If the host may have opened the node by itself, that waits for its FRAME_UNUSED. */
-void recalls_close(struct node *node);
+/* Closes descriptors, and makes the host forget files, while there are too many. Call it between requests. */
+void recalls_trim(int is_resting);
 
 /* Handles a FRAME_UNUSED. This may free the node. */
 void recalls_finish(struct node *node);

@@ -7,7 +7,9 @@
 #include "changes.h"
 #include "host-cache.h"
 #include "invalidations.h"
+#include "recalls.h"
 #include "watches.h"
+#include "watching.h"
 
 int is_resting;
 
@@ -37,7 +39,7 @@ int rest_begin(void)
 		if (!is_public(node))
 			withdraw(node);
 		cache_on_rest(node);
-		changes_trim();
+		recalls_trim(is_resting);
 	}
 	/* An open descriptor would keep a deleted file on the disk. */
 	nodes_close_all();
@@ -51,11 +53,11 @@ void rest_end(void)
 		return;
 	watches_start();
 	for (struct node *node = nodes_after(0); node != NULL; node = nodes_after(node->slot)) {
-		watches_begin_request();
-		watches_use(node);
+		watching_begin_request();
+		watching_use(node);
 		if (!watches_cover(node))
 			changes_lose_watch(node);
-		changes_trim();
+		recalls_trim(is_resting);
 	}
 	is_resting = 0;
 }

@@ -7,18 +7,15 @@
 #include <unistd.h>
 
 #include "../volumes.h"
-#include "changes.h"
-#include "names.h"
 #include "watch-budget.h"
 
-enum { BUCKETS = 1 << 14, MAX_DEPTH = 256 };
+enum { BUCKETS = 1 << 14 };
 
 int watches_fd = -1, watches_budget_fd = -1;
 
 /* A directory is always more recently used than the files in it, so it loses its watch after them. */
 static struct list by_watch[BUCKETS], by_use;
 static unsigned count;
-static uint32_t request_number = 1;
 
 void watches_start(void)
 {
@@ -56,61 +53,41 @@ void watches_remove(struct node *node)
 	inotify_rm_watch(watches_fd, watch);
 }
 
-static int evict_one(void)
-{
-	struct node *node = count == 0 ? NULL : LIST_ITEM(by_use.previous, struct node, by_watch_use);
-	if (node == NULL || node->used_in == request_number)
-		return 0;
-	watches_remove(node);
-	changes_lose_watch(node);
-	return 1;
-}
-
-void watches_review(void)
-{
-	watches_begin_request();
-	for (unsigned max = budget_review(); count > max && evict_one();)
-		continue;
-	budget_cover(count);
-}
-
-void watches_begin_request(void)
-{
-	request_number++;
-}
-
 static int has_contents(const struct node *node)
 {
 	return S_ISDIR(node->identity.type) || S_ISREG(node->identity.type);
 }
 
+int watches_can_add(struct node *node)
+{
+	return has_contents(node) && volumes[node->volume].is_local && node_fd(node) >= 0;
+}
+
 /* A change of only the mtime counts as IN_MODIFY. For a directory, that also reports each write to a file in it. */
-static void add(struct node *node)
+int watches_add(struct node *node)
 {
 	uint32_t events =
 		S_ISDIR(node->identity.type) ? IN_CREATE | IN_DELETE | IN_MOVE | IN_MOVE_SELF : IN_CLOSE_WRITE;
-	if (!has_contents(node) || !volumes[node->volume].is_local || node_fd(node) < 0)
-		return;
-	if (!budget_cover(count + 1) && !evict_one())
-		return;
 	if ((node->watch = inotify_add_watch(watches_fd, FD_PATH(node->fd), events | IN_ATTRIB | IN_MODIFY)) < 0)
-		return;
+		return -1;
 	list_add(watches_near(node->watch), &node->by_watch);
 	count++;
-	changes_gain_watch(node);
+	return 0;
 }
 
-void watches_use(struct node *node)
+void watches_touch(struct node *node)
 {
-	for (int depth = 0; watches_fd >= 0 && node != NULL && depth < MAX_DEPTH; depth++) {
-		node->used_in = request_number;
-		if (node->watch < 0)
-			add(node);
-		if (node->watch >= 0)
-			list_add(&by_use, &node->by_watch_use);
-		const struct name *name = node_name(node);
-		node = name == NULL ? NULL : name->parent;
-	}
+	list_add(&by_use, &node->by_watch_use);
+}
+
+struct node *watches_oldest(void)
+{
+	return count == 0 ? NULL : LIST_ITEM(by_use.previous, struct node, by_watch_use);
+}
+
+unsigned watches_count(void)
+{
+	return count;
 }
 
 int watches_cover(const struct node *node)

@@ -4,7 +4,7 @@
 
 #include "nodes.h"
 
-/* The inotify instance, and a descriptor that is readable when watches_review is due. Each may be -1. */
+/* The inotify instance, and a descriptor that is readable when watching_review is due. Each may be -1. */
 extern int watches_fd, watches_budget_fd;
 
 void watches_start(void);
@@ -12,14 +12,19 @@ void watches_start(void);
 /* Gives up all watches, and tells the host nothing. */
 void watches_stop(void);
 
-/* Gives up the watches beyond this server's part of the budget. */
-void watches_review(void);
+/* Whether inotify can watch the node. This opens its descriptor. */
+int watches_can_add(struct node *node);
 
-/* Call it before each request. The watches that one request uses do not displace each other. */
-void watches_begin_request(void);
+/* Returns -1 if inotify refuses. The caller keeps to the budget, and calls watches_touch afterwards. */
+int watches_add(struct node *node);
 
-/* Watches the node and the directories above it, if necessary in place of the least recently used ones. */
-void watches_use(struct node *node);
+/* Marks the node's watch as the most recently used one. */
+void watches_touch(struct node *node);
+
+/* Returns the node whose watch was used least recently, or NULL. */
+struct node *watches_oldest(void);
+
+unsigned watches_count(void);
 
 /* Whether the node's changes are reported, by its own watch or by that of its directory. */
 int watches_cover(const struct node *node);
