@@ -1,5 +1,4 @@
-/* Makes the host's kernel drop pages of a tracked file. That happens in the background, in the file's invalidation
- * queue. */
+/* Makes the host's kernel drop pages of a tracked file, in the background through the file's invalidation queue. */
 #ifndef HOMEFS_PAGE_DROPS_H
 #define HOMEFS_PAGE_DROPS_H
 
