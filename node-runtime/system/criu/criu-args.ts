@@ -1,6 +1,6 @@
 // Builds the command lines with which CRIU dumps and restores a job.
 import { C_CONSTANTS } from '../../common/model/c-constants.ts';
-import { GHOST_LIMIT_MB } from '../../common/model/job/job-spec.ts';
+import { GHOST_LIMIT_MB } from '../../common/model/job/ghost-limit.ts';
 /** The parameters of a dump. */
 export interface DumpRequest {
   /** A pre-dump takes only the memory, and lets the tasks continue before it sends the pages. */

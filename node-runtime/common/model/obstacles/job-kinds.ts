@@ -1,5 +1,5 @@
 // The obstacles that keep a job from every member. Many of them also keep an ordinary process from being captured.
-import { GHOST_LIMIT_MB } from '../job/job-spec.ts';
+import { GHOST_LIMIT_MB } from '../job/ghost-limit.ts';
 import { type KindRow, TRY_AGAIN } from './kind.ts';
 
 const AFTER_CLOSE = 'try again when the program has closed it';

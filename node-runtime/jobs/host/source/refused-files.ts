@@ -1,6 +1,7 @@
 // Checks, with the rights of the job's user, that the files which a job holds can be opened again.
-import { GHOST_LIMIT_MB, type JobUser } from '../../../common/model/job/job-spec.ts';
+import { type JobUser } from '../../../common/model/job/job-spec.ts';
 import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
+import { GHOST_LIMIT_MB } from '../../../common/model/job/ghost-limit.ts';
 import {
   type AccessContext,
   checkFileAccess,

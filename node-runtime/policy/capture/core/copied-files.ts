@@ -1,9 +1,9 @@
 // The files that a job cannot open by their names, and of which it therefore gets copies: deleted files and shared memory.
 import path from 'node:path';
-import { GHOST_LIMIT_MB } from '../../../common/model/job/job-spec.ts';
 import type { Mapping } from '../../../common/model/job/mapping.ts';
 import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import { mayLookForHoles } from '../../../common/guesses/file-names.ts';
+import { GHOST_LIMIT_MB } from '../../../common/model/job/ghost-limit.ts';
 import { accessMode, DELETED, type Descriptor, MEMORY_FILE, OPEN, writesThrough } from './process.ts';
 
 export interface CopiedFile {

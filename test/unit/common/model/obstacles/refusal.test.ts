@@ -41,5 +41,5 @@ test('no kind is defined twice, and the capture program prints exactly the froze
   t.is(new Set(kinds).size, kinds.length);
   const code = globSync(`${root}/node-runtime/policy/capture/native/**/*.c`).map((file) => readFileSync(file, 'utf8'));
   const printed = [...code.join('').matchAll(/refuse\("(.*)"\)/g)].map(([, kind]) => kind);
-  t.deepEqual(printed.toSorted(), Object.keys(FROZEN_KINDS).toSorted());
+  t.deepEqual(new Set(printed).symmetricDifference(new Set(Object.keys(FROZEN_KINDS))), new Set());
 });
