@@ -118,7 +118,8 @@ async function dumpMemory(guest: Guest, { to, send }: DumpOptions): Promise<numb
   if (failure !== undefined) throw new PlumpError('PLUMP_REFUSED', `CRIU cannot dump the job: ${failure}`);
   if (to.checkpoint !== undefined) {
     // Every checkpoint ends like an aborted migration, which must not count against the pre-copy.
-    departure.isIncremental = guest.hasFailedPrecopy = false;
+    departure.isIncremental = false;
+    guest.hasFailedPrecopy = false;
     guest.base = chain && baseAfterDump(guest.paths, to.token, chain);
   }
   return chain ? chain.storedBytes + bytes - chain.lastSentBytes : bytes;
