@@ -10,7 +10,7 @@ import { taskTimes } from './linux/cpu-times.ts';
 import { terminalReadAt } from './linux/terminal-use.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import type { Guest } from '../../jobs/host/guest.ts';
-import { ARRIVING_STATES } from '../../jobs/host/guest-life.ts';
+import { ARRIVING_STATES } from '../../jobs/host/core/guest-life.ts';
 
 /** A guest's measurements and the traits that its home reported. Times are in ms on this member's clock. */
 export interface GuestReading extends JobReading {

@@ -6,7 +6,7 @@ import { messageOf } from '../../common/base/errors.ts';
 import type { Log } from '../../common/base/log.ts';
 import type { EventRing } from '../../common/events/events.ts';
 import type { Guest } from '../../jobs/host/guest.ts';
-import { ARRIVING_STATES } from '../../jobs/host/guest-life.ts';
+import { ARRIVING_STATES } from '../../jobs/host/core/guest-life.ts';
 import type { GuestRef } from '../../common/model/job/guest.ts';
 
 export type PoolGuest = Pick<Guest, 'ref' | 'restraint'> & {

@@ -7,8 +7,8 @@ import { removeFile } from '../../../system/linux/files/remove-file.ts';
 import { type GuestRef, type LaneOffer, laneRef, type Reservation } from '../../../common/model/job/guest.ts';
 import { CPU_LIST } from '../core/job-mounts.ts';
 import { Guest, type HostContext } from '../guest.ts';
-import { waitingRecord } from '../guest-life.ts';
-import type { GuestRecord } from '../guest-record.ts';
+import { waitingRecord } from '../core/guest-life.ts';
+import type { GuestRecord } from '../core/guest-record.ts';
 import { fitsSandbox, prepareSandbox } from './sandbox.ts';
 
 export interface LaneRules {

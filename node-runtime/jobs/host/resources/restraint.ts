@@ -1,7 +1,7 @@
 // What a host imposes on a guest for the sake of its owner: a share of the CPU limit, the lowest priority, a freeze.
 import { existsSync, rmSync, symlinkSync } from 'node:fs';
 import type { GuestPaths } from '../../../common/model/job/guest-paths.ts';
-import type { GuestRecord } from '../guest-record.ts';
+import type { GuestRecord } from '../core/guest-record.ts';
 import type { CgroupLimits, GuestCgroup } from '../linux/guest-cgroup.ts';
 
 /** The link in a guest's directory that points to its cgroup while it is frozen. It outlives the agent. */

@@ -7,7 +7,7 @@ import { PlumpError } from '#runtime/common/base/errors.ts';
 import { makeLog } from '#runtime/common/base/log.ts';
 import { SerialQueue } from '#runtime/common/base/serial-queue.ts';
 import type { Guest } from '#runtime/jobs/host/guest.ts';
-import { GuestLife } from '#runtime/jobs/host/guest-life.ts';
+import { GuestLife } from '#runtime/jobs/host/core/guest-life.ts';
 import { GuestWatch } from '#runtime/jobs/host/watch-guests.ts';
 import { VirtualClock } from '../../../helpers/common/virtual-clock.ts';
 

@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import test, { type ExecutionContext } from 'ava';
-import type { GuestRecord } from '#runtime/jobs/host/guest-record.ts';
+import type { GuestRecord } from '#runtime/jobs/host/core/guest-record.ts';
 import type { CgroupLimits } from '#runtime/jobs/host/linux/guest-cgroup.ts';
 import { Restraint } from '#runtime/jobs/host/resources/restraint.ts';
 import { MAX_FROZEN_MS } from '#runtime/policy/pools/eviction.ts';

@@ -1,13 +1,13 @@
 // The persistent record of a guest. It is stored as JSON, so its property names must not change.
-import { boolean, choice, type Decoded, integer, list, object, optional } from '../../common/base/decoder.ts';
+import { boolean, choice, type Decoded, integer, list, object, optional } from '../../../common/base/decoder.ts';
 import {
   decodeDumpRecord,
   decodeGuestRef,
   decodeReservation,
   decodeStarted,
   jobIdText,
-} from '../../common/model/job/guest.ts';
-import { decodeJobSpec, overlayAddressText, tokenText } from '../../common/model/job/job-spec.ts';
+} from '../../../common/model/job/guest.ts';
+import { decodeJobSpec, overlayAddressText, tokenText } from '../../../common/model/job/job-spec.ts';
 
 /** What a restarted agent needs to know about a guest. The host saves it before it begins each step. */
 export const decodeGuestRecord = object({

@@ -1,6 +1,6 @@
 // Every transition between the states of a guest, with its saved record. ARCHITECTURE.md has the diagram.
-import type { DumpRecord, GuestRef, Reservation, Started } from '../../common/model/job/guest.ts';
-import type { JobSpec } from '../../common/model/job/job-spec.ts';
+import type { DumpRecord, GuestRef, Reservation, Started } from '../../../common/model/job/guest.ts';
+import type { JobSpec } from '../../../common/model/job/job-spec.ts';
 import type { GuestRecord } from './guest-record.ts';
 
 /** The states in which the guest has not run on this host yet. */
