@@ -68,7 +68,7 @@ export class Guest {
   readonly restraint: Restraint;
   readonly criu: HeldCriu;
   /** The only way to change the guest's state. */
-  readonly life = new GuestLife((change) => this.#change(change));
+  readonly life: GuestLife;
   /** Serialises the operations on this guest. */
   readonly queue = new SerialQueue();
   /** The restore, once it has begun. */
@@ -106,6 +106,7 @@ export class Guest {
     this.restraint = new Restraint(this, this.atHome ? undefined : context.guestCpuPercent?.());
     this.criu = new HeldCriu(context.clock);
     this.#record = record;
+    this.life = new GuestLife(record, (change) => this.#change(change));
     this.since = context.clock.now();
   }
 
@@ -122,7 +123,7 @@ export class Guest {
   /** Reserved memory that the guest does not use yet: the reservation until it runs, then the rest of `run --mem`. */
   get promisedBytes(): number {
     const { state, want, spec } = this.#record;
-    if (state === 'reserved' || state === 'receiving')
+    if (this.life.awaitsImages)
       return (
         want.memoryBytes + Math.max(0, want.imageBytes - (state === 'reserved' ? 0 : usedBytes(this.paths.images)))
       );

@@ -102,10 +102,10 @@ export class Guests implements HostOps, ImageReceiver {
   }
 
   readonly #widen = (guest: Guest, imageBytes: number): void => {
-    const { want, state } = guest.record;
+    const { want } = guest.record;
     guest.since = this.#context.clock.now();
     const extraBytes = imageBytes - want.imageBytes;
-    if (extraBytes <= 0 || (state !== 'reserved' && state !== 'receiving')) return;
+    if (extraBytes <= 0 || !guest.life.awaitsImages) return;
     this.#checkRules({ ...want, memoryBytes: 0, imageBytes: extraBytes });
     guest.update({ want: { ...want, imageBytes } });
   };
@@ -269,9 +269,9 @@ export class Guests implements HostOps, ImageReceiver {
    * steps, because a caller that timed out could not know whether the operation took effect.
    */
   async #enqueueIfRunning(ref: GuestRef, work: (guest: Guest) => void): Promise<void> {
-    checkRunning(this.#guest(ref));
+    this.#guest(ref).life.checkRunning();
     await this.#enqueue(ref, async (guest) => {
-      checkRunning(guest);
+      guest.life.checkRunning();
       work(guest);
     });
   }
@@ -296,11 +296,6 @@ function checkSender(guest: Guest, sender: string, token: string): Guest {
     'PLUMP_REFUSED',
     `the images from ${sender} do not match the reservation of job ${guest.ref.id}`,
   );
-}
-
-function checkRunning({ ref, record }: Guest): void {
-  if (record.state !== 'running')
-    throw new PlumpError('PLUMP_BUSY', `job ${ref.id} is in the state ${record.state}, not running`);
 }
 
 function keyOf({ id, generation }: GuestRef): string {

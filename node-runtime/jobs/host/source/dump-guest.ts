@@ -47,7 +47,7 @@ export interface DumpOptions {
 
 /** The `dump` step: checkpoints the job, streams its memory to the target and leaves its tasks stopped. */
 export async function dumpGuest(guest: Guest, options: DumpOptions): Promise<DumpRecord> {
-  if (guest.record.state === 'dumped' && guest.record.dump) return guest.record.dump;
+  if (guest.life.admit('dump') === 'done' && guest.record.dump) return guest.record.dump;
   const shortage = options.imageMemoryShortage();
   if (shortage !== undefined) throw new Refusal([shortage]);
   const { paths } = guest;
@@ -179,8 +179,7 @@ async function recordOf(guest: Guest, memoryBytes: number): Promise<DumpRecord> 
 
 /** The `send` step: sends the remaining images, and the shim's executable unless the `link` step has sent it. */
 export async function sendGuest(guest: Guest, to: ImageTarget, send: SendImages): Promise<void> {
-  if (!guest.record.images)
-    throw new PlumpError('PLUMP_REFUSED', `cannot send job ${guest.ref.id}: it has not been dumped`);
+  guest.life.admit('send');
   const files = imageFiles(guest).filter(({ name }) => name !== 'init' || !guest.departureTo(to).hasSentInit);
   await send(guest.ref, to, 'rest', encodeFiles(files));
 }

@@ -1,6 +1,5 @@
 // The source's `link` and `precopy` steps: copies a guest's memory to the target in rounds while it keeps running.
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
-import { PlumpError } from '../../../common/base/errors.ts';
 import { killStrayCriu } from '../../../system/criu/stray-criu.ts';
 import { encodeFiles } from '../../../system/criu/wire/image-stream.ts';
 import { RESET_ENTRY } from '../../../system/criu/wire/memory-copy.ts';
@@ -24,7 +23,8 @@ import { isStopped, tasksOf } from '../tasks/guest-tasks.ts';
 
 /** The `link` step: opens the connection to the target, and sends the exact shim executable that PID 1 runs. */
 export async function linkGuest(guest: Guest, to: ImageTarget, send: SendImages): Promise<PrecopyRecord> {
-  const departure = departureOfRunning(guest, to);
+  guest.life.admit('link');
+  const departure = guest.departureTo(to);
   if (!departure.hasSentInit) {
     await removeRounds(guest);
     const base = takeBase(guest, to);
@@ -42,7 +42,8 @@ export async function linkGuest(guest: Guest, to: ImageTarget, send: SendImages)
 
 /** The `precopy` step: runs the round with the number `to.rounds`, unless it is done. */
 export async function precopyGuest(guest: Guest, to: ImageTarget, send: SendImages): Promise<PrecopyRecord> {
-  const departure = departureOfRunning(guest, to);
+  guest.life.admit('precopy');
+  const departure = guest.departureTo(to);
   if (to.rounds === departure.rounds.length + 1) await runRound(guest, departure, to, send);
   return await nextStep(guest, departure);
 }
@@ -60,12 +61,6 @@ function takeBase(guest: Guest, to: ImageTarget): CheckpointBase | undefined {
   return base !== undefined && base.token === to.checkpoint?.base && tasksOf(guest).every(canPreDump)
     ? base
     : undefined;
-}
-
-function departureOfRunning(guest: Guest, to: ImageTarget): Departure {
-  const { state } = guest.record;
-  if (state === 'running') return guest.departureTo(to);
-  throw new PlumpError('PLUMP_REFUSED', `cannot pre-copy job ${guest.ref.id}: it is in the state ${state}`);
 }
 
 /** If CRIU fails, the chain is void and the migration continues without it. */

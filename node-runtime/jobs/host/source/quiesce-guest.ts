@@ -15,7 +15,7 @@ const CLOSE_TIMEOUT_MS = 10_000;
 
 /** The `quiet` step: closes the job's byte stream and disconnects its network. Only a held job is stopped. */
 export async function quiesceGuest(guest: Guest): Promise<QuiesceRecord> {
-  if (guest.record.state !== 'running') return { stopped: insideStopped(guest), locks: [] };
+  if (guest.life.admit('quiet') === 'done') return { stopped: insideStopped(guest), locks: [] };
   // A frozen shim would not answer, and CRIU cannot dump a frozen cgroup. A held guest is thawed as late as possible.
   if (!guest.restraint.isHeld) guest.restraint.thaw();
   const stopped = tasksOf(guest).flatMap((task) => (isStopped(task) ? [task.hostPid] : []));

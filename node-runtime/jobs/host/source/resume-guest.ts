@@ -19,7 +19,7 @@ export async function resumeGuest(guest: Guest): Promise<void> {
   const { state } = guest.record;
   guest.abandonDeparture();
   await removeRounds(guest);
-  if (state === 'running') return;
+  if (guest.life.admit('resume') === 'done') return;
   // CRIU may still be running if the previous agent was killed during the dump.
   await killStrayCriu(guest.paths.images, guest.context.clock);
   guest.restraint.thaw();

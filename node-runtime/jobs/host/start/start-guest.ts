@@ -16,7 +16,7 @@ export async function startGuest(guest: Guest, spec: JobSpec, token: string): Pr
   const { record, stop } = guest;
   if (token !== record.token) throw refusal(guest, "the token differs from the reservation's");
   if (!guest.atHome && !mayRunAway(spec)) throw refusal(guest, 'it may run only at its home');
-  if (record.started) return record.started;
+  if (guest.life.admit('start') === 'done') return firstResult(guest);
   if (record.state === 'starting' && (await mayHaveRun(guest, await findLaunchedInit(guest)))) return {};
   const hasNetwork = record.state === 'reserved' && record.spec !== undefined;
   if (record.spec !== undefined && networkOf(record.spec) !== networkOf(spec))
@@ -30,6 +30,13 @@ export async function startGuest(guest: Guest, spec: JobSpec, token: string): Pr
   const inNew = await launch(guest);
   if (typeof inNew === 'object') return inNew;
   throw new PlumpError('PLUMP_REFUSED', `the job cannot be started: ${inNew.slice(0, 500) || 'no answer'}`);
+}
+
+/** A guest has no result if it was restored here, or was killed before its launch. */
+function firstResult(guest: Guest): Started {
+  const { started, state } = guest.record;
+  if (started === undefined && state === 'over') throw refusal(guest, 'it has ended');
+  return started ?? {};
 }
 
 function refusal({ ref }: Guest, reason: string): PlumpError {

@@ -37,8 +37,7 @@ export async function receiveMemory(guest: Guest, stream: AsyncIterable<Uint8Arr
 
 /** Receives the remaining images, which follow the memory. */
 export async function receiveRest(guest: Guest, stream: AsyncIterable<Uint8Array>, widen: Widen): Promise<void> {
-  if (guest.record.state !== 'receiving')
-    throw new PlumpError('PLUMP_REFUSED', `the memory images of job ${guest.ref.id} have not arrived`);
+  guest.life.admit('receive');
   await store(guest, stream, IDLE_TIMEOUT_MS, widen);
   guest.update({ images: true });
 }
@@ -46,9 +45,9 @@ export async function receiveRest(guest: Guest, stream: AsyncIterable<Uint8Array
 /** Creates the guest's /dev, image tmpfs and network, unless that is done. */
 async function expectImages(guest: Guest): Promise<void> {
   const { paths, record } = guest;
-  if (record.state === 'receiving' && !record.images) return;
-  if (record.state !== 'reserved')
-    throw new PlumpError('PLUMP_REFUSED', `job ${guest.ref.id} expects no more memory in the state ${record.state}`);
+  if (record.images)
+    throw new PlumpError('PLUMP_REFUSED', `job ${guest.ref.id} expects no more memory: its images are complete`);
+  if (guest.life.admit('prepare') === 'done') return;
   removeMounts([paths.dev, paths.images]);
   mkdirSync(paths.root, { recursive: true });
   makeGuestDev(paths.dev);

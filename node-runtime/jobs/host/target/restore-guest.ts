@@ -46,7 +46,7 @@ export async function restoreGuest(
       'PLUMP_REFUSED',
       `cannot restore job ${guest.ref.id}: the token differs from the reservation's`,
     );
-  if (record.state === 'prepared') return 'prepared';
+  if (guest.life.admit('restore') === 'done') return 'prepared';
   if (!guest.restoring) {
     if (!record.images)
       throw new PlumpError('PLUMP_REFUSED', `cannot restore job ${guest.ref.id}: its images have not arrived`);
@@ -68,7 +68,7 @@ export async function restoreGuest(
 /** The `lock` step: waits until the guest is restored, checked and stopped. */
 export async function preparedGuest(guest: Guest): Promise<void> {
   await guest.restoring;
-  if (guest.record.state !== 'prepared')
+  if (guest.life.admit('lock') !== 'done')
     throw new PlumpError('PLUMP_REFUSED', `the restore of job ${guest.ref.id} did not finish`);
 }
 
@@ -163,9 +163,7 @@ function repairFiles(file: string): void {
 /** The `go` step: connects the guest's network and byte stream, and continues its tasks. */
 export async function activateGuest(guest: Guest): Promise<void> {
   if (guest.isTrial) throw new PlumpError('PLUMP_REFUSED', `this copy of job ${guest.ref.id} is only a trial`);
-  if (guest.record.state === 'running') return;
-  if (guest.record.state !== 'prepared')
-    throw new PlumpError('PLUMP_REFUSED', `job ${guest.ref.id} is in the state ${guest.record.state}, not prepared`);
+  if (guest.life.admit('go') === 'done') return;
   for (const hook of GUEST_HOOKS) await hook.beforeGo?.(guest);
   await guest.connect();
   setWindowScaling(guest.names.namespace, true);

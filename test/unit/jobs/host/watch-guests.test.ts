@@ -28,7 +28,7 @@ async function countExitReports(...answers: readonly (PlumpError | undefined)[])
     atHome: false,
     queue: new SerialQueue(),
     cgroup: { populated: false, outOfMemory: 0, pids: () => [], threads: () => [] },
-    life: new GuestLife((change) => Object.assign(record, change)),
+    life: new GuestLife({ ref, state: 'running' }, (change) => Object.assign(record, change)),
     retrySave: () => {},
   } as unknown as Guest;
   const guests = [guest];
