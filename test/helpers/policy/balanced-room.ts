@@ -6,13 +6,13 @@ import { makeLog } from '#runtime/common/base/log.ts';
 import { type GuestReading, guestKey } from '#runtime/policy/balance/guest-readings.ts';
 import { MemberBalance } from '#runtime/policy/balance/member-balance.ts';
 import { withReservations } from '#runtime/policy/balance/reserved-capacity.ts';
+import { ARRIVING_STATES } from '#runtime/jobs/host/core/guest-life.ts';
 import type { MemoryGuest } from '../jobs/move-room/memory-guest.ts';
 import type { MemoryHost } from '../jobs/move-room/memory-host.ts';
 import { MoveRoom } from '../jobs/move-room/move-room.ts';
 import { viewsOf } from '../jobs/move-room/room-member.ts';
 
 const STEP_MS = 100;
-const COMING: readonly string[] = ['reserved', 'receiving', 'starting', 'restoring', 'queued', 'prepared'];
 const FREE_MB = 1024;
 /** The CPUs used by everything on a member that is not a job, mainly the agent. */
 const OTHER = 0.3;
@@ -137,7 +137,7 @@ export class BalancedRoom {
       ref,
       traits,
       runs: state === 'running' && runs,
-      coming: COMING.includes(state),
+      coming: ARRIVING_STATES.includes(state),
       inTransit: state !== 'running',
       hints: traits.hints,
       usedMs: used,

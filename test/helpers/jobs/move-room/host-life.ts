@@ -2,7 +2,7 @@
 import os from 'node:os';
 import { sleep } from '#runtime/common/base/clock.ts';
 import type { GuestRef } from '#runtime/common/model/job/guest.ts';
-import { exitOf, type MemoryGuest } from './memory-guest.ts';
+import { endGuest, exitOf, type MemoryGuest } from './memory-guest.ts';
 import type { MemoryHost } from './memory-host.ts';
 import type { MoveRoom } from './move-room.ts';
 import type { RoomMember } from './room-member.ts';
@@ -67,7 +67,7 @@ export class HostLife {
     const heard = deputy?.alive === true && deputy.stream === host.overlay && this.#connected(host.name);
     if (guest.state === 'over' && guest.heard.includes(SIGKILL)) this.#room.deputies.hear(guest.ref.id, 128 + SIGKILL);
     if (!this.finished.has(guest.ref.id) || guest.state !== 'running' || !heard) return;
-    Object.assign(guest, { runs: false, state: 'over' });
+    endGuest(guest);
     deputy.alive = false;
   }
 

@@ -1,7 +1,7 @@
 // Lets the jobs of a MoveRoom use CPU time and memory, and end.
 import type { Job } from '#runtime/jobs/job/core/job.ts';
 import type { GuestUsage } from '#runtime/common/model/job/guest.ts';
-import type { MemoryGuest } from './memory-guest.ts';
+import { endGuest, type MemoryGuest } from './memory-guest.ts';
 import type { MoveRoom } from './move-room.ts';
 
 export const MB = 2 ** 20;
@@ -23,6 +23,8 @@ export async function exit(room: MoveRoom, job: Job, status = 0, usage = { cpuMs
 }
 
 export async function killForMemory(room: MoveRoom, job: Job, killedAtBytes: number): Promise<void> {
-  Object.assign(guestOf(room, job), { killedAtBytes, state: 'over', runs: false });
+  const guest = guestOf(room, job);
+  guest.killedAtBytes = killedAtBytes;
+  endGuest(guest);
   await room.clock.passGently(2000);
 }

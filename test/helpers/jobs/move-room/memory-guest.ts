@@ -1,6 +1,7 @@
 // The state of a guest on an in-memory host.
-import type { GuestExit, GuestRef, GuestUsage, GuestView, Hold, Reservation } from '#runtime/common/model/job/guest.ts';
+import type { GuestExit, GuestRef, GuestUsage, Hold, Reservation, Started } from '#runtime/common/model/job/guest.ts';
 import type { JobSpec } from '#runtime/common/model/job/job-spec.ts';
+import { GuestLife, type GuestState } from '#runtime/jobs/host/core/guest-life.ts';
 
 /** A copy of a job. `memory` is the program's counter, which must survive a migration. */
 export interface MemoryGuest {
@@ -9,7 +10,11 @@ export interface MemoryGuest {
   readonly token: string;
   /** The space that is reserved for its images. */
   imageBytes: number;
-  state: GuestView['state'];
+  readonly life: GuestLife;
+  /** The state that `life` has saved. */
+  readonly state: GuestState;
+  /** The answer to `start`. */
+  readonly started?: Started;
   /** False while its tasks are stopped. */
   runs: boolean;
   /** It was stopped by a signal. */
@@ -62,5 +67,15 @@ export function reservedGuest(
     image: undefined,
     spec: undefined,
   } as const;
-  return { ref, ...want, ...fresh, heard: [], given: new Set<string>(), since };
+  const life = new GuestLife({ ref, state: fresh.state }, ({ state, started }) => {
+    Object.assign(guest, { state }, started && { started });
+  });
+  const guest: MemoryGuest = { ref, ...want, ...fresh, life, heard: [], given: new Set<string>(), since };
+  return guest;
+}
+
+/** Lets the guest's tasks exit. */
+export function endGuest(guest: MemoryGuest): void {
+  guest.runs = false;
+  guest.life.end();
 }

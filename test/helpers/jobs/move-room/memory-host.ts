@@ -1,4 +1,5 @@
-// An in-memory host for a MoveRoom. It follows the real host's guest states, and can inject failures.
+// An in-memory host for a MoveRoom. Its guests have the real host's GuestLife, and it can inject failures.
+// Its operations are not queued, so a step asks for admission again after it has waited.
 import os from 'node:os';
 import { obstacle } from '#runtime/common/model/obstacles/obstacle.ts';
 import { sleep } from '#runtime/common/base/clock.ts';
@@ -71,7 +72,7 @@ export class MemoryHost implements HostOps {
     this.lanes.take(ref);
     const { clock } = this.#world;
     const existing = this.guests.get(key(ref));
-    if ((existing?.state === 'reserved' || existing?.state === 'receiving') && existing.token === want.token)
+    if (existing?.life.awaitsImages && existing.token === want.token)
       Object.assign(existing, { imageBytes: want.imageBytes, since: clock.now() });
     if (!existing) this.guests.set(key(ref), reservedGuest(ref, want, clock.now()));
   }
@@ -80,18 +81,18 @@ export class MemoryHost implements HostOps {
   async start(ref: GuestRef, spec: JobSpec): Promise<{ exec?: number; text?: string }> {
     const guest = this.#guest(ref);
     const { files, locks } = this.#world;
-    if (guest.state === 'reserved' && spec.argv[0] !== 'missing') guest.state = 'starting';
-    try {
-      await this.#work('start', () => guest.state === 'starting' && !guest.runs && this.#launch(guest, spec));
-    } catch (error) {
-      if (guest.state === 'starting') guest.state = 'reserved';
-      throw error;
+    const isMissing = spec.argv[0] === 'missing';
+    if (guest.life.admit('start') === 'begins') guest.life.beginStart(spec);
+    await this.#work(
+      'start',
+      () => guest.state === 'starting' && !guest.runs && !isMissing && this.#launch(guest, spec),
+    );
+    if (this.#guest(ref).life.admit('start') === 'begins') {
+      if (isMissing) guest.life.failExec({ exec: 2, text: 'missing: no such file' });
+      else guest.life.started(undefined);
     }
-    this.#guest(ref);
-    if (spec.argv[0] === 'missing') return { exec: 2, text: 'missing: no such file' };
-    if (guest.state === 'starting') guest.state = 'running';
     if (locks && guest.state === 'running') files.lock(this.overlay, ref);
-    return {};
+    return guest.started ?? {};
   }
 
   #launch(guest: MemoryGuest, spec: JobSpec): void {
@@ -114,7 +115,7 @@ export class MemoryHost implements HostOps {
     this.#guest(ref);
     await this.#work('prepare');
     const guest = this.#guest(ref);
-    if (guest.state === 'reserved') guest.state = 'receiving';
+    if (guest.life.admit('prepare') === 'begins') guest.life.beginReceiving();
   }
 
   link(ref: GuestRef, to: ImageTarget): Promise<PrecopyRecord> {
@@ -124,9 +125,9 @@ export class MemoryHost implements HostOps {
   async precopy(ref: GuestRef, to: ImageTarget): Promise<PrecopyRecord> {
     const { generation, token, rounds = 0 } = to;
     this.#guest(ref);
-    await this.#work(rounds === 0 ? 'link' : 'precopy');
-    const { state } = this.#guest(ref);
-    if (state !== 'running') throw refused(`it is ${state}`);
+    const step = rounds === 0 ? 'link' : 'precopy';
+    await this.#work(step);
+    this.#guest(ref).life.admit(step);
     await this.#carry(to, undefined, async (host) => {
       if (host.#guest({ ...ref, generation }).token !== token) throw refused('a wrong token');
       await host.#work(rounds === 0 ? 'receiveShim' : 'receiveRound');
@@ -139,31 +140,33 @@ export class MemoryHost implements HostOps {
   async quiet(ref: GuestRef): Promise<{ stopped: number[]; locks: [] }> {
     const guest = this.#guest(ref);
     await this.#work('quiet');
-    this.#guest(ref);
-    if (guest.state === 'running') guest.state = 'quiet';
+    if (this.#guest(ref).life.admit('quiet') === 'begins') guest.life.quiesce([]);
     return { stopped: [], locks: [] };
   }
 
   async dump(ref: GuestRef, to: ImageTarget): Promise<DumpRecord> {
     const guest = this.#guest(ref);
-    await this.#work('dump');
-    this.#guest(ref);
-    if (guest.state !== 'quiet' && guest.state !== 'dumped') throw refused(`it is ${guest.state}`);
-    await this.#carry(to, undefined, (host) => host.#receiveMemory({ ...ref, generation: to.generation }, to));
-    this.#guest(ref);
-    if (guest.state === 'quiet') guest.image = { memory: guest.memory, heard: guest.heard, stopped: guest.stopped };
-    Object.assign(guest, { state: 'dumped', runs: false });
-    return {
+    const dump: DumpRecord = {
       quiet: { stopped: [], locks: [] },
       bytes: IMAGE_BYTES,
       frozenMs: 5,
       ...(to.adapt && { isAdapted: true }),
       tasks: [{ pid: 1, name: 'awk', stopped: false, files: this.held }],
     };
+    if (guest.life.admit('dump') === 'begins') guest.life.beginDump();
+    await this.#work('dump');
+    if (this.#guest(ref).life.admit('dump') === 'done') return dump;
+    await this.#carry(to, undefined, (host) => host.#receiveMemory({ ...ref, generation: to.generation }, to));
+    if (this.#guest(ref).life.admit('dump') === 'done') return dump;
+    guest.life.dumped(dump, to.checkpoint ? undefined : to.overlay);
+    guest.image = { memory: guest.memory, heard: guest.heard, stopped: guest.stopped };
+    guest.runs = false;
+    return dump;
   }
 
   async send(ref: GuestRef, to: ImageTarget): Promise<void> {
-    const { image } = this.#guest(ref);
+    const { image, life } = this.#guest(ref);
+    life.admit('send');
     await this.#work('send');
     if (image === undefined) throw refused('there are no images');
     await this.#carry(to, image, (host) => host.#receive({ ...ref, generation: to.generation }, to.token, image));
@@ -187,7 +190,7 @@ export class MemoryHost implements HostOps {
     const target = this.#guest(ref);
     if (target.token !== token) throw refused('a wrong token');
     if (rounds > (target.rounds ?? 0)) throw refused('the dump builds on a round that has not arrived');
-    target.state = 'receiving';
+    if (target.life.admit('prepare') === 'begins') target.life.beginReceiving();
     await this.#work('receiveMemory');
     this.#guest(ref);
   }
@@ -195,22 +198,24 @@ export class MemoryHost implements HostOps {
   async #receive(ref: GuestRef, token: string, image: MemoryImage): Promise<void> {
     const target = this.#guest(ref);
     if (target.token !== token) throw refused('a wrong token');
-    if (target.state !== 'receiving') throw refused('the memory pages have not arrived');
+    target.life.admit('receive');
     if (target.imageBytes < IMAGE_BYTES) throw refused('the images exceed the reservation');
     await this.#work('receive');
     Object.assign(this.#guest(ref), { image });
   }
 
-  async restore(ref: GuestRef, spec: JobSpec): Promise<'queued' | 'prepared'> {
+  async restore(ref: GuestRef, spec: JobSpec, _token: string, dump: DumpRecord): Promise<'queued' | 'prepared'> {
     const guest = this.#guest(ref);
+    if (guest.life.admit('restore') === 'begins' && guest.image) guest.life.beginRestore(spec, dump);
     await this.#work('restore');
-    this.#guest(ref);
+    if (this.#guest(ref).life.admit('restore') === 'done') return 'prepared';
     if (guest.image === undefined) throw refused('there are no images');
     if (guest.image.isUnusable) throw refused('CRIU cannot restore the job');
     guest.spec = spec;
     Object.assign(guest, guest.image);
     const free = !this.#world.locks || guest.isTrial === true || this.#world.files.lock(this.overlay, ref);
-    return (guest.state = free ? 'prepared' : 'queued');
+    if (free) guest.life.restored();
+    return free ? 'prepared' : 'queued';
   }
 
   async unlock(ref: GuestRef): Promise<void> {
@@ -224,8 +229,8 @@ export class MemoryHost implements HostOps {
     await this.#work('prepared');
     for (let waited = 0; waited < WATCHDOG_MS; waited += STEP_MS) {
       const guest = this.#guest(ref);
-      if (guest.state === 'queued' && this.#world.files.lock(this.overlay, ref)) guest.state = 'prepared';
-      if (guest.state === 'prepared') return;
+      if (guest.life.admit('lock') === 'done') return;
+      if (this.#world.files.lock(this.overlay, ref)) return guest.life.restored();
       const { epoch } = this;
       await sleep(this.#world.clock, STEP_MS);
       if (this.epoch !== epoch) await NEVER;
@@ -236,19 +241,20 @@ export class MemoryHost implements HostOps {
   async go(ref: GuestRef): Promise<void> {
     const guest = this.#guest(ref);
     await this.#work('go');
-    this.#guest(ref);
-    if (guest.state === 'prepared' && guest.isRewound) this.#world.files.rewind(ref.id, guest.memory);
-    if (guest.state === 'prepared') Object.assign(guest, { state: 'running', runs: !guest.stopped, image: undefined });
-    if (guest.state !== 'running') throw refused(`it is ${guest.state}`);
+    if (this.#guest(ref).life.admit('go') === 'done') return;
+    if (guest.isRewound) this.#world.files.rewind(ref.id, guest.memory);
+    guest.life.go();
+    Object.assign(guest, { runs: !guest.stopped, image: undefined });
   }
 
   async resume(ref: GuestRef): Promise<void> {
     const guest = this.#guest(ref);
     await this.#work('resume');
-    if (this.#guest(ref).state === 'over') return;
+    if (this.#guest(ref).life.admit('resume') === 'done') return;
     if (this.#world.locks && !this.#world.files.lock(this.overlay, ref))
       throw new PlumpError('PLUMP_BUSY', 'its lock is held by somebody');
-    Object.assign(guest, { state: 'running', runs: !guest.stopped, image: undefined });
+    guest.life.resume();
+    Object.assign(guest, { runs: !guest.stopped, image: undefined });
   }
 
   async discard(ref: GuestRef, lane?: LaneOffer): Promise<GuestExit> {
@@ -263,29 +269,24 @@ export class MemoryHost implements HostOps {
 
   /** As in the kernel, SIGCONT continues any stopped task, even one that should stay stopped. */
   async signal(ref: GuestRef, signal: number, token: string): Promise<void> {
-    const guest = this.#running(ref);
+    const guest = this.#guest(ref);
+    guest.life.checkRunning();
     await this.#work('signal', undefined, 0);
     if (guest.given.has(token)) return;
     guest.given.add(token);
     guest.heard = [...guest.heard, signal];
     if (signal === SIGSTOP || signal === SIGCONT) guest.stopped = signal === SIGSTOP;
-    if (signal === SIGKILL) guest.state = 'over';
+    if (signal === SIGKILL) guest.life.end();
     guest.runs = !guest.stopped && signal !== SIGKILL;
   }
 
   async nice(ref: GuestRef): Promise<void> {
-    this.#running(ref);
+    this.#guest(ref).life.checkRunning();
   }
 
   async steer(ref: GuestRef, traits: JobTraits): Promise<void> {
     const guest = this.#guest(ref);
     if (guest.spec !== undefined) guest.spec = { ...guest.spec, traits };
-  }
-
-  #running(ref: GuestRef): MemoryGuest {
-    const guest = this.#guest(ref);
-    if (guest.state !== 'running') throw new PlumpError('PLUMP_BUSY', 'it is being moved');
-    return guest;
   }
 
   async list(): Promise<readonly GuestView[]> {
@@ -309,9 +310,9 @@ export class MemoryHost implements HostOps {
   /** Discards abandoned guests, and returns those that have exited. */
   async tidy(homeSilentMs: (home: string) => number): Promise<readonly GuestRef[]> {
     const ended: GuestRef[] = [];
-    for (const { ref, spec, state, since } of this.guests.values()) {
+    for (const { ref, spec, state, since, started } of this.guests.values()) {
       const heldMs = this.#world.clock.now() - since;
-      if (state === 'over') ended.push(ref);
+      if (state === 'over' && started?.exec === undefined) ended.push(ref);
       const abandoned = isAbandoned({ state, orphanMs: spec?.orphanMs, heldMs, homeSilentMs: homeSilentMs(ref.home) });
       if (abandoned) await this.discard(ref);
     }

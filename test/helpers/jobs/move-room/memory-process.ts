@@ -80,7 +80,7 @@ export class MemoryProcess {
     const copy = this.#copyOf(job);
     if (this.state !== 'frozen') return;
     if (copy !== undefined && this.#isCommitted(job)) this.violations.push('the original ran after the commit');
-    if (copy !== undefined) copy.state = 'over';
+    copy?.life.end();
     this.state = 'running';
   }
 
