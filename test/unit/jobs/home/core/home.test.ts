@@ -121,7 +121,7 @@ test('migration to an unsuitable member fails with the reason and does not distu
   }
   room.member('n1').place = place;
   room.powerOff('n1');
-  await t.throwsAsync(room.outcome(room.home.move(job, to)), { message: 'n1 does not answer' });
+  await t.throwsAsync(room.outcome(room.home.move(job, to)), { message: 'cantmove: n1 does not answer' });
   await t.throwsAsync(room.outcome(room.home.move(job, { member: 'fd00::99' })), {
     message: 'fd00::99 does not answer',
   });

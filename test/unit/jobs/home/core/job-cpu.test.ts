@@ -14,7 +14,7 @@ function move(room: MoveRoom, job: Job, to: string) {
   return room.outcome(room.home.move(job, { member: room.member(to).host.overlay }));
 }
 
-const OTHER_LAYOUT = /\/bin\/static contains XSAVE, and the CPU of n2 has another XSAVE layout/;
+const OTHER_LAYOUT = /\/bin\/static contains XSAVE, and the CPU of n1 has another XSAVE layout \(and 1 more\)$/;
 const XSAVE_CODE = [{ trait: 'xsave', file: '/bin/static' }] as const;
 
 for (const cpuBaseline of [false, true])

@@ -34,11 +34,12 @@ test('migrate obeys the mask and names it, but a job may always return home', as
   const room = new MoveRoom();
   const job = await room.run('best', { mask: only(room, 'n1') });
   const n2 = { member: room.member('n2').host.overlay };
-  const message = 'cantmove: its mask (--only n1) keeps it from n2';
+  const text = 'its mask (--only n1) keeps it from n2';
+  const message = `cantmove: ${text}`;
   await t.throwsAsync(room.outcome(room.home.move(job, n2)), { code: 'PLUMP_REFUSED', message });
   t.deepEqual((await room.outcome(room.home.why(job))).members, [
-    { name: 'home', reasons: [] },
-    { name: 'n2', reasons: [message] },
+    { name: 'home', reasons: [], obstacles: [] },
+    { name: 'n2', reasons: [message], obstacles: [{ kind: 'mask', text }] },
   ]);
   await room.outcome(room.home.move(job, 'home'));
   t.is(room.hostName(job), 'home');

@@ -33,8 +33,8 @@ test('migrate refuses an unlike member, and ps --why says so, also after a resta
   await room.clock.passGently(5000);
   const job = room.home.jobs()[0]!;
   t.deepEqual((await room.outcome(room.home.why(job))).members, [
-    { name: 'n1', reasons: [`cantmove: ${REASON}`] },
-    { name: 'n2', reasons: [] },
+    { name: 'n1', reasons: [`cantmove: ${REASON}`], obstacles: [{ kind: 'same-cpu', text: REASON }] },
+    { name: 'n2', reasons: [], obstacles: [] },
   ]);
   await t.throwsAsync(room.outcome(room.home.move(job, { member: room.member('n1').host.overlay })), {
     message: `cantmove: ${REASON}`,

@@ -79,9 +79,13 @@ test('a running job of the batch does not migrate there, and ps --why says why',
   const room = mixed(new MoveRoom({ hosts: HOSTS }));
   const other = await room.run('home', { batch, pid: 101 });
   await hold(room, await room.run('n1', { batch, pid: 100 }));
-  const message =
-    'cantmove: in a job of its batch on a CPU like that of n2, /home/alice/sim has met an illegal instruction';
-  t.deepEqual((await room.outcome(room.home.why(other))).members[1], { name: 'n2', reasons: [message] });
+  const text = 'in a job of its batch on a CPU like that of n2, /home/alice/sim has met an illegal instruction';
+  const message = `cantmove: ${text}`;
+  t.deepEqual((await room.outcome(room.home.why(other))).members[1], {
+    name: 'n2',
+    reasons: [message],
+    obstacles: [{ kind: 'cpu-failed-in-batch', text }],
+  });
   await t.throwsAsync(room.outcome(room.home.move(other, { member: room.member('n2').host.overlay })), { message });
   room.member('n3').place = { runnable: 5 };
   t.is((await room.outcome(room.home.move(other, 'best'))).to, 'n3');

@@ -66,7 +66,7 @@ test('a disk that home has unmounted pins a job that uses it, and is dropped fro
   const to = { member: room.member('n1').host.overlay };
   host.held = ['/media/stick/film'];
   await t.throwsAsync(room.outcome(room.home.move(job, to)), {
-    message: 'it uses /media/stick, which home has unmounted',
+    message: 'cantmove: it uses /media/stick, which home has unmounted',
   });
   t.deepEqual((await room.outcome(room.home.why(job))).reasons, [
     'cantmove: it uses /media/stick, which home has unmounted',
