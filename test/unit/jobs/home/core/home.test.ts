@@ -123,7 +123,7 @@ test('migration to an unsuitable member fails with the reason and does not distu
   room.powerOff('n1');
   await t.throwsAsync(room.outcome(room.home.move(job, to)), { message: 'cantmove: n1 does not answer' });
   await t.throwsAsync(room.outcome(room.home.move(job, { member: 'fd00::99' })), {
-    message: 'fd00::99 does not answer',
+    message: 'cantmove: fd00::99 does not answer',
   });
   room.cut('home', 'n2');
   const silent = room.home.move(job, { member: room.member('n2').host.overlay });

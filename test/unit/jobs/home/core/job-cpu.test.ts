@@ -14,7 +14,7 @@ function move(room: MoveRoom, job: Job, to: string) {
   return room.outcome(room.home.move(job, { member: room.member(to).host.overlay }));
 }
 
-const OTHER_LAYOUT = /\/bin\/static contains XSAVE, and the CPU of n1 has another XSAVE layout \(and 1 more\)$/;
+const OTHER_LAYOUT = /\/bin\/static contains XSAVE, and the CPU of n2 has another XSAVE layout/;
 const XSAVE_CODE = [{ trait: 'xsave', file: '/bin/static' }] as const;
 
 for (const cpuBaseline of [false, true])
@@ -23,7 +23,10 @@ for (const cpuBaseline of [false, true])
     room.member('home').host.code = XSAVE_CODE;
     const job = await room.run('home', { cpuBaseline });
     await t.throwsAsync(move(room, job, 'n2'), { code: 'PLUMP_REFUSED', message: OTHER_LAYOUT });
-    await t.throwsAsync(room.outcome(room.home.move(job, 'best')), { code: 'PLUMP_REFUSED', message: OTHER_LAYOUT });
+    await t.throwsAsync(room.outcome(room.home.move(job, 'best')), {
+      code: 'PLUMP_REFUSED',
+      message: /of n1 has another XSAVE layout \(and 1 more\)$/,
+    });
     const { members } = await room.outcome(room.home.why(job));
     t.regex(members.find(({ name }) => name === 'n2')?.reasons.join() ?? '', OTHER_LAYOUT);
     t.like(job, { state: { name: 'running' }, moves: 0 });
