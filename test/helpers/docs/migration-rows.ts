@@ -222,7 +222,7 @@ const MEMBERS: readonly MigrationRow[] = [
   {
     what: 'to a CPU without LZCNT or TZCNT, if the program may use them',
     obstacle: 'cpu-code',
-    how: '',
+    how: '`FILE contains LZCNT, and the CPU of n2 lacks abm`',
     openMosix: '',
     test: 'LZCNT keeps a job from a CPU without it, and gives the right result if it is loaded there',
   },
@@ -240,11 +240,17 @@ const MEMBERS: readonly MigrationRow[] = [
     openMosix: '',
     test: 'a dump is refused in advance if the source lacks memory for the images',
   },
-  { what: 'to a member that takes no guests', obstacle: 'closed', how: '', openMosix: '', test: LACKS },
+  {
+    what: 'to a member that takes no guests',
+    obstacle: 'closed',
+    how: '`n2 takes no guests`',
+    openMosix: '',
+    test: LACKS,
+  },
   {
     what: 'to or from a member whose CRIU is missing or does not work on its kernel',
     obstacle: 'no-criu',
-    how: 'each member [tests its CRIU](image.md#criu-and-the-kernel)',
+    how: '`n2 has CRIU 4.1.1, which does not work there`; each member [tests its CRIU](image.md#criu-and-the-kernel)',
     openMosix: 'the same kernel version on every machine',
     test: 'a failure is reported once with its cause, is not stored, and ends when a later test passes',
   },

@@ -28,7 +28,7 @@ function obstacleTable(kinds: Readonly<Record<string, KindRow>>, rows: readonly 
     PASSES[passes ?? 'never'],
     remedy.replace(/(?<!\w)'(.+?)'/g, '`$1`'),
   ]);
-  return table(['`plumpos ps --why` says', 'Example', 'Passes by itself', 'Remedy'], cells);
+  return table(['Reason', 'Example', 'Passes by itself', 'Remedy'], cells);
 }
 
 /** Returns a table of the rows about which openMosix's documents say something. */

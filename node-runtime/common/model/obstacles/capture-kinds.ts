@@ -1,8 +1,5 @@
 // The obstacles that only keep an ordinary process from being captured.
-import { type KindRow, TRY_AGAIN, USE_RUN } from './kind.ts';
-
-const RUN_TOGETHER = "start all processes that share it with one 'plumpos run'";
-const UNCONFINED = "start it with 'plumpos run', and without its sandbox";
+import { type KindRow, TRY_AGAIN, TRY_RUN, USE_RUN } from './kind.ts';
 
 export const CAPTURE_KINDS = {
   '32-bit-home': { text: 'processes cannot be captured on a 32-bit member' },
@@ -15,17 +12,18 @@ export const CAPTURE_KINDS = {
   'set-group-id': { text: 'it runs set-group-ID' },
   capabilities: { text: 'it has capabilities' },
   undumpable: { text: 'it is not dumpable' },
-  namespaces: { text: 'it has namespaces of its own ({types})', remedy: UNCONFINED },
-  chroot: { text: 'it runs in a chroot', remedy: UNCONFINED },
+  namespaces: { text: 'it has namespaces of its own ({types})', remedy: TRY_RUN.unconfined },
+  chroot: { text: 'it runs in a chroot', remedy: TRY_RUN.unconfined },
   'security-module': { text: 'it is confined by a security module ({label})' },
-  seccomp: { text: 'it is confined by seccomp', remedy: UNCONFINED },
+  seccomp: { text: 'it is confined by seccomp', remedy: TRY_RUN.unconfined },
   'no-new-privs': {
-    text: 'it may be in a sandbox such as bubblewrap or Landlock (no_new_privs is set)',
-    remedy: UNCONFINED,
+    text: 'it may have a sandbox such as Landlock (no_new_privs is set)',
+    remedy: USE_RUN,
   },
 
-  descendants: { text: 'it has more than {number} descendants', remedy: USE_RUN },
-  zombie: { text: 'it has exited, but has not been waited for', passes: 'often', remedy: USE_RUN },
+  // The inspection ends at these two, so it cannot promise that a job would have no other obstacle.
+  descendants: { text: 'it has more than {number} descendants', remedy: TRY_RUN.plainly },
+  zombie: { text: 'it has exited, but has not been waited for', passes: 'often', remedy: TRY_RUN.plainly },
   'process-group': { text: 'it is in another process group', remedy: USE_RUN },
   groups: { text: 'it has other groups than its parent' },
   'real-time': { text: 'it uses real-time scheduling', remedy: "use 'chrt --other --pid 0 PID'" },
@@ -45,9 +43,12 @@ export const CAPTURE_KINDS = {
   'device-memory': { text: 'device memory' },
   'sealed-memory': { text: 'sealed memory' },
   'mapped-object': { text: 'it maps {name}' },
-  'shared-memory': { text: 'shared memory ({name})', remedy: RUN_TOGETHER },
-  'outside-memory': { text: 'shared memory ({name}) with process {pid}', remedy: RUN_TOGETHER },
-  'named-memory': { text: 'shared memory ({name}) that other processes can open by its name', remedy: USE_RUN },
+  'shared-memory': { text: 'shared memory ({name})', remedy: TRY_RUN.together },
+  'outside-memory': { text: 'shared memory ({name}) with process {pid}', remedy: TRY_RUN.together },
+  'named-memory': {
+    text: 'shared memory ({name}) that other processes can open by its name',
+    remedy: TRY_RUN.ifPrivate,
+  },
   'system-v-wait': { text: 'it waits for a System V semaphore or queue' },
   'system-v': { text: 'it may use the System V {type} {id}' },
 
@@ -58,7 +59,7 @@ export const CAPTURE_KINDS = {
   'other-process': { text: '{path} belongs to another process' },
   'deleted-name': { text: '{path} was deleted or replaced' },
   'deleted-unreadable': { text: '{path} was deleted, and its user cannot read it' },
-  'deleted-shared': { text: '{path} was deleted, and process {pid} uses it too', remedy: RUN_TOGETHER },
+  'deleted-shared': { text: '{path} was deleted, and process {pid} uses it too', remedy: TRY_RUN.together },
   'deleted-sparse': { text: '{path} was deleted and has holes, which a job could not find' },
   'unnamed-file': {
     text: '{path} is a file from O_TMPFILE, which may be about to get its name',

@@ -7,7 +7,10 @@ const START_THERE = "start it where it should run, with 'plumpos run --on NODE'"
 
 /** Journals store these by their texts, which therefore must not change. */
 export const PIN_KINDS = {
-  locked: { text: 'locked (--nomig, plumpos lock)', remedy: "use 'plumpos unlock PID', or start it without --nomig" },
+  locked: {
+    text: 'locked (--nomig, plumpos lock)',
+    remedy: "use 'plumpos unlock PID', unless it was started to stay at home",
+  },
   root: { text: "root's programs stay at home", remedy: 'start it as an ordinary user' },
   'host-network': {
     text: '--net host: it uses the network of home itself',

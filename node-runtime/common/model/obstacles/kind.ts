@@ -14,4 +14,11 @@ export interface KindRow {
 
 /** The remedy for what a job either can migrate with, or does not get in the first place. */
 export const USE_RUN = "it can migrate if you start it with 'plumpos run'";
+/** These suggest the same without a promise. */
+export const TRY_RUN = {
+  plainly: "start it with 'plumpos run'",
+  together: "start all processes that share it with one 'plumpos run'",
+  unconfined: "start it with 'plumpos run', and without its sandbox",
+  ifPrivate: "start it with 'plumpos run' if only its own processes create and use that memory, as with MPI",
+} as const;
 export const TRY_AGAIN = 'try again in a moment';

@@ -1,7 +1,7 @@
 // Turns obstacles into what users read: the error of a refused migration, and the answer of `plumpos ps --why`.
 import { type ErrorCode, messageOf, PlumpError } from '../../base/errors.ts';
 import type { WhyView } from '../job/job.ts';
-import { USE_RUN } from './kind.ts';
+import { TRY_RUN, USE_RUN } from './kind.ts';
 import { decodeObstacles, type Obstacle, rowOf } from './obstacle.ts';
 
 interface RefusalOptions {
@@ -55,12 +55,14 @@ export function summaryOf(obstacles: readonly Obstacle[]): string {
     .join('; ');
 }
 
-/** The remedies, or undefined if one obstacle has none. `plumpos run` is promised only if it removes every one. */
+/** The known remedies. `plumpos run` is promised only if it removes every obstacle, and is suggested once at most. */
 export function adviceFor(obstacles: readonly Obstacle[]): string | undefined {
-  const remedies = [...new Set(obstacles.map((one) => rowOf(one).remedy))];
-  if (remedies.includes(undefined)) return undefined;
-  if (remedies.length <= 1) return remedies[0];
-  return remedies.map((remedy) => (remedy === USE_RUN ? "start it with 'plumpos run'" : remedy)).join('; ');
+  const remedies = new Set(obstacles.map((one) => rowOf(one).remedy));
+  if (remedies.size > 1 && remedies.delete(USE_RUN)) remedies.add(TRY_RUN.plainly);
+  const { plainly, ...conditional } = TRY_RUN;
+  if (remedies.delete(undefined) || Object.values(conditional).some((one) => remedies.has(one)))
+    remedies.delete(plainly);
+  return [...remedies].join('; ') || undefined;
 }
 
 /** @param obstacles those that lie in the job or process itself */

@@ -55,7 +55,7 @@ export interface RunRequest {
   readonly files: readonly string[];
   /** Those of them that the user may only execute, so that her file server cannot read them. */
   readonly unreadable: readonly string[];
-  /** Lines of the program's script that may tell what it needs (core/clues.ts). */
+  /** Lines of the program's script that may tell what it needs (common/guesses/clues.ts). */
   readonly clues: readonly string[];
   /** The FIFOs and sockets among the arguments. */
   readonly specials: readonly string[];

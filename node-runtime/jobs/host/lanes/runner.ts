@@ -1,4 +1,4 @@
-// The agent's side of `shim runner`, which creates a sandbox for each job of a lane. See native/shim/runner.h.
+// The agent's side of `shim runner`, which creates a sandbox for each job of a lane. See native/shim/init/runner.h.
 import { recordsText, type ShimRecord, startShim } from '../../../system/linux/process/shim.ts';
 import type { Child } from '../../../system/linux/process/spawn.ts';
 

@@ -29,8 +29,8 @@ export async function request(path: string, init: RequestInit = {}): Promise<Res
   const headers = { authorization: `Bearer ${sessionStorage.getItem(TOKEN_KEY) ?? ''}` };
   const response = await fetch(`api/${path}`, { ...init, headers });
   if (response.ok) return response;
-  const { error } = (await response.json()) as { error: { message: string } };
-  throw new Refusal(response.status, error.message);
+  const { error } = (await response.json()) as { error: { message: string; hint?: string } };
+  throw new Refusal(response.status, error.hint === undefined ? error.message : `${error.message} (${error.hint})`);
 }
 
 export async function get<T>(path: string): Promise<T> {

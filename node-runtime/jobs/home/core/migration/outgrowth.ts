@@ -1,8 +1,7 @@
 // Moves a job that has outgrown its host to the member with the most free memory.
 import { withoutControls } from '../../../../common/base/controls.ts';
 import { messageOf, PlumpError } from '../../../../common/base/errors.ts';
-import { Refusal } from '../../../../common/model/obstacles/refusal.ts';
-import { textsOf } from '../../../../common/model/obstacles/obstacle.ts';
+import { Refusal, summaryOf } from '../../../../common/model/obstacles/refusal.ts';
 import { type Job, SIGKILL_STATUS } from '../../../job/core/job.ts';
 import { endOf, hasEnded } from '../../../job/core/job-state.ts';
 import type { Uses } from '../home-parts.ts';
@@ -85,6 +84,6 @@ export class Outgrowth implements JobHook {
     const fitting = allowed.filter((candidate) => placementObstacles(candidate, need).length === 0);
     if (fitting.length > 0) return fitting.slice(0, MAX_TRIES);
     const obstacles = allowed.slice(0, MAX_TRIES).flatMap((candidate) => placementObstacles(candidate, need));
-    throw new Refusal(obstacles, { message: textsOf(obstacles).join('; ') });
+    throw new Refusal(obstacles, { message: summaryOf(obstacles) });
   }
 }

@@ -24,9 +24,11 @@ test('plumpos run is promised only if it removes every obstacle', (t) => {
   const inotify = obstacle('inotify');
   t.is(
     adviceFor([inotify, obstacle('traced', { program: 'gdb' })]),
-    "start it with 'plumpos run'; detach the debugger",
+    "detach the debugger; start it with 'plumpos run'",
   );
   t.is(adviceFor([inotify, obstacle('set-user-id')]), undefined);
+  t.regex(adviceFor([inotify, obstacle('named-memory', { name: '/dev/shm/a' })]), /^[^;]* if only its own [^;]*$/);
+  t.is(adviceFor([obstacle('outer-job'), obstacle('traced', { program: 'gdb' })]), 'detach the debugger');
   t.is(adviceFor([]), undefined);
 });
 

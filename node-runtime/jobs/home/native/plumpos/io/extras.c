@@ -153,7 +153,7 @@ static enum role role_of_file(int fd, const struct stat *state, int has_path, in
 	return mode == O_RDONLY ? ROLE_INPUT : ROLE_OUTPUT;
 }
 
-/* Queues the descriptor in a socket pair, from which the shim takes it (shim/borrow.c). Returns that socket. */
+/* Queues the descriptor in a socket pair, from which the shim takes it (shim/init/borrow.c). Returns that socket. */
 static int offer(int fd)
 {
 	int ends[2];
