@@ -127,7 +127,7 @@ async function jobDetails({ cluster, query }: RouteContext): Promise<JobDetails>
   ]);
   const plain = ({ obstacles, reasons }: Reasons) => (obstacles?.length ? textsOf(obstacles) : reasons);
   const targets = why.members.map((member) => [member.name, plain(member).join('; ')] as const);
-  return { reasons: [...plain(why), why.advice ?? []].flat(), targets, nice: cluster.niceOf(jobPid), moves };
+  return { reasons: plain(why), targets, nice: cluster.niceOf(jobPid), moves };
 }
 
 async function exportHistory({ cluster, query }: RouteContext): Promise<Document> {
