@@ -55,7 +55,7 @@ export function summaryOf(obstacles: readonly Obstacle[]): string {
     .join('; ');
 }
 
-/** The known remedies. `plumpos run` is promised only if it removes every obstacle, and is suggested once at most. */
+/** The known remedies. `plumpos run` is promised only if it removes every obstacle. */
 export function adviceFor(obstacles: readonly Obstacle[]): string | undefined {
   const remedies = new Set(obstacles.map((one) => rowOf(one).remedy));
   if (remedies.size > 1 && remedies.delete(USE_RUN)) remedies.add(TRY_RUN.plainly);
