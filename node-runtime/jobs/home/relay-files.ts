@@ -5,6 +5,7 @@ import { writeError } from '../../common/base/write-error.ts';
 import type { RelayTable } from './core/home-deps.ts';
 import type { Job } from '../job/core/job.ts';
 import { guestPaths } from '../../common/model/job/guest-paths.ts';
+import { withoutControls } from '../../common/base/controls.ts';
 import { relayClose } from '../job/linux/relay-control.ts';
 import { removeFile } from '../../system/linux/files/remove-file.ts';
 import { replaceFile } from '../../system/linux/files/replace-file.ts';
@@ -27,9 +28,9 @@ export class RelayFiles implements RelayTable {
 
   /** Removes the entries of all other jobs. The previous agent may have been killed before it saw their deputies exit. */
   keepOnly(jobs: readonly Job[]): void {
-    const kept = new Set(jobs.map(({ id }) => `out-${id}`));
+    const kept = new Set(jobs.flatMap(({ id }) => [`out-${id}`, `warn-${id}`]));
     for (const name of readdirSync(this.#directory))
-      if (name.startsWith('out-') && !kept.has(name)) removeFile(path.join(this.#directory, name));
+      if (/^(out|warn)-/.test(name) && !kept.has(name)) removeFile(path.join(this.#directory, name));
   }
 
   wait(job: Job): Promise<void> {
@@ -46,9 +47,16 @@ export class RelayFiles implements RelayTable {
     return this.#put(job, `over ${status} ${text.replace(/\s+/g, ' ')}`);
   }
 
+  /** The relay gives the file's line to the deputy's next connection, and deletes the file. */
+  async warn({ id }: Job, text: string): Promise<void> {
+    replaceFile(this.#file(id, 'warn'), `${withoutControls(text)}\n`, 0o600);
+    await relayClose(id);
+  }
+
   async remove(job: Job): Promise<void> {
     const { id } = job;
     removeFile(this.#file(id));
+    removeFile(this.#file(id, 'warn'));
     // A deputy that has reported success has closed its connection in order.
     if (endOf(job)?.status !== 0) await relayClose(id);
   }
@@ -65,7 +73,7 @@ export class RelayFiles implements RelayTable {
     if (mayBeConnected) await relayClose(id);
   }
 
-  #file(id: string): string {
-    return path.join(this.#directory, `out-${id}`);
+  #file(id: string, kind = 'out'): string {
+    return path.join(this.#directory, `${kind}-${id}`);
   }
 }

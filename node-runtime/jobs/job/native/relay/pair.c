@@ -117,6 +117,9 @@ static void begin(struct pair *pair, const struct route *route)
 	} else if (route->kind == ROUTE_OVER) {
 		snprintf(text, sizeof text, "-%s\n", route->text);
 		answer(pair, text);
+	} else if (route->kind == ROUTE_WARN) {
+		snprintf(text, sizeof text, "!%s\n", route->text);
+		answer(pair, text);
 	} else {
 		refuse(pair);
 	}

@@ -72,6 +72,14 @@ static struct route to_peer(struct route route, char *destination)
 	return route;
 }
 
+/* A warning counts only once its file is gone, or the deputy would get it for ever and never reach its job. */
+static int take_warning(const char *id, char *text)
+{
+	char path[128];
+	snprintf(path, sizeof path, RELAY_DIR "/warn-%s", id);
+	return read_entry("warn", id, text) == 0 && unlink(path) == 0;
+}
+
 struct route route_out(char *line, uid_t user)
 {
 	char entry[MAX_LINE], *given[2], *fields[4];
@@ -82,6 +90,10 @@ struct route route_out(char *line, uid_t user)
 	if ((user != 0 && read_number(fields[0], UINT32_MAX) != (long)user) || !matches_secret(given[1], fields[1]))
 		return route;
 	snprintf(route.id, sizeof route.id, "%s", given[0]);
+	if (take_warning(route.id, route.text)) {
+		route.kind = ROUTE_WARN;
+		return route;
+	}
 	snprintf(route.text, sizeof route.text, "%s", fields[3]);
 	if (strcmp(fields[2], "peer") == 0)
 		return to_peer(route, fields[3]);

@@ -8,9 +8,9 @@
 #include "relay.h"
 
 struct route {
-	enum { ROUTE_REFUSED, ROUTE_LOCAL, ROUTE_PEER, ROUTE_WAIT, ROUTE_OVER } kind;
+	enum { ROUTE_REFUSED, ROUTE_LOCAL, ROUTE_PEER, ROUTE_WAIT, ROUTE_OVER, ROUTE_WARN } kind;
 	char id[16];
-	char text[MAX_LINE];        /* local: the path of the shim's socket; over: `STATUS TEXT` */
+	char text[MAX_LINE];        /* local: the path of the shim's socket; over: `STATUS TEXT`; warn: the text */
 	char greeting[MAX_LINE];    /* peer: the greeting for its relay */
 	struct sockaddr_in6 address; /* peer: its address, without the port */
 };

@@ -56,6 +56,16 @@ static int report_job_over(struct link *link)
 	return status < 1 ? -125 : (int)-status;
 }
 
+/* A restarted agent repeats its warning. */
+static void report_warning(struct link *link)
+{
+	static char last[sizeof link->line];
+	link->line[strcspn(link->line, "\n")] = 0;
+	if (strcmp(last, link->line) != 0)
+		warnings_raise(link->line + 1);
+	memcpy(last, link->line, sizeof last);
+}
+
 int link_answer(struct link *link)
 {
 	while (link->length + 1 < sizeof link->line) {
@@ -72,6 +82,8 @@ int link_answer(struct link *link)
 	}
 	if (link->line[0] == '-' && strchr(link->line, '\n') != NULL)
 		return report_job_over(link);
+	if (link->line[0] == '!')
+		report_warning(link);
 	link_drop(link);
 	return 0;
 }
