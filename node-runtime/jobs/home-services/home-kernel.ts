@@ -45,6 +45,7 @@ export function startHomeKernel(options: HomeKernelOptions): HomeKernel & AsyncD
     grant: (...rest) => files.grant(...rest),
     grants: async () => files.grants(),
     ownFileServer: (user) => files.pidOf(self, user),
+    awaitedLocks: (isSilent) => files.awaitedLocks(isSilent),
     hold: (member, user) => files.hold(member, user),
     rest: (member, user) => files.rest(member, user),
     fence: (member, user) => files.fence(member, user),

@@ -89,6 +89,16 @@ void attach_set_rest(const char *port, int rests)
 		die("the server does not %s: %s", rests ? "rest" : "wake", strerror(error));
 }
 
+void attach_print_waits(const char *port)
+{
+	static char text[128 * 1024];
+	struct control_message message = { .type = CONTROL_LIST_WAITS };
+	int fd = -1, error = control_call(port, &message, &fd);
+	if (error != 0 || pread(fd, text, sizeof text - 1, 0) < 0)
+		die("the server does not list its waits: %s", strerror(error != 0 ? error : errno));
+	fputs(text, stdout);
+}
+
 static void mount_volume(const char *directory, const char *point, unsigned volume, mode_t type)
 {
 	struct control_message message = { .type = CONTROL_ADD_VOLUME, .volume = (uint8_t)volume };

@@ -19,4 +19,7 @@ void attach_to_client(const char *directory, unsigned volume, int is_file);
 /* Returns when the host sees every earlier change at home. Volume 0 must be mounted. */
 void attach_await_changes(const char *directory);
 
+/* Prints the inode numbers of the files for whose locks the server's host waits. */
+void attach_print_waits(const char *port);
+
 #endif

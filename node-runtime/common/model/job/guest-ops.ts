@@ -161,6 +161,8 @@ export interface HomeKernel {
   grants(): Promise<readonly { readonly member: string; readonly user: JobUser }[]>;
   /** The PID of the server for this user's jobs at home itself, if one runs. */
   ownFileServer(user: JobUser): number | undefined;
+  /** The `userKey` of each silent member and user that holds a lock for which a process waits, unless on such a member. */
+  awaitedLocks(isSilent: (member: string) => boolean): Promise<ReadonlySet<string>>;
   /** Makes the member's calls block until the next grant. Nothing is lost. */
   hold(member: string, user: JobUser): Promise<void>;
   /** Refuses the member's calls until the next grant. The member drops all but the system files from its cache. */

@@ -1,10 +1,13 @@
 /* The requests for locks. A wait polls, so that it needs no thread and can be interrupted at any time. */
+#define _GNU_SOURCE
 #include "locks.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include "cache/barrier.h"
 #include "cache/changes.h"
@@ -98,6 +101,17 @@ int locks_retry(void)
 		retry_at = monotonic_ms() + delay_ms;
 	}
 	return waiter_count == 0 ? -1 : (int)time_until(retry_at);
+}
+
+int locks_list_waits(void)
+{
+	int fd = memfd_create("waits", MFD_CLOEXEC);
+	for (size_t i = 0; fd >= 0 && i < waiter_count; i++) {
+		const struct node *node = node_at(waiters[i].ticket.volume, waiters[i].node);
+		if (node != NULL)
+			dprintf(fd, "%llu\n", (unsigned long long)node->identity.inode);
+	}
+	return fd;
 }
 
 /* The kernel restarts an interrupted wait. Other requests always finish, so that no call is left half done. */

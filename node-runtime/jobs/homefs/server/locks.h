@@ -9,4 +9,7 @@ operation locks_set, locks_test, locks_interrupt, locks_flush, locks_release;
 /* Tries again the locks that tasks wait for. Returns the milliseconds until the next try, or -1. */
 int locks_retry(void);
 
+/* Returns a file with a line for each wait, which has the inode number of the locked file, or -1 with errno. */
+int locks_list_waits(void);
+
 #endif

@@ -71,6 +71,8 @@ static int obey(const struct control_message *message, int *fd)
 	close(given);
 	if (message->type == CONTROL_REST)
 		return rest_begin();
+	if (message->type == CONTROL_LIST_WAITS)
+		return (*fd = locks_list_waits()) < 0 ? errno : 0;
 	if (message->type == CONTROL_WAKE) {
 		rest_end();
 		return 0;

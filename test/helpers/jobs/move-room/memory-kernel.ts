@@ -49,6 +49,10 @@ export class MemoryKernel implements HomeKernel {
     );
   }
 
+  async awaitedLocks(): Promise<ReadonlySet<string>> {
+    return new Set();
+  }
+
   hold(member: string, { uid }: JobUser): Promise<void> {
     this.access.set(`${uid} ${member}`, 'held');
     return Promise.resolve();
