@@ -9,6 +9,7 @@ import { guestMoves } from '../../jobs/host/guest-moves.ts';
 import { startGuests } from '../../jobs/host/start-guests.ts';
 import type { HomeOps, ImageReceiver } from '../../common/model/job/guest-ops.ts';
 import { PATHS } from '../../common/model/paths.ts';
+import { isLiving } from '../../common/model/member/member.ts';
 import type { MemoryGuard } from '../../policy/pools/core/memory-guard.ts';
 import { withFaults } from '../../network/rpc/faults.ts';
 import type { JobsDeps } from './jobs-deps.ts';
@@ -17,6 +18,8 @@ import { memberFileOf } from './start-home.ts';
 import { guestCpuPercent, startMemoryGuard, startPool } from './start-pool.ts';
 
 export const LEAVING_REASON = 'leaves the cluster';
+/** A restarted agent needs some seconds to find the homes of its guests again. */
+const AWAY_MS = 10_000;
 
 /** What a host calls in the parts that start after it. */
 interface HostPeers {
@@ -32,6 +35,7 @@ export function startHost(services: AsyncDisposableStack, deps: JobsDeps, connec
   // Images for home's disk take the same way as those for a guest, so the store sits between the two ends.
   const guestReceiver = new Late<ImageReceiver>('host');
   const { store, receiver, send } = openCheckpoints({ ...deps, self, send: images.send, guests: guestReceiver.get });
+  const silentMs = silenceOf(deps);
   const guests = services.use(
     startGuests({
       network,
@@ -43,7 +47,9 @@ export function startHost(services: AsyncDisposableStack, deps: JobsDeps, connec
       added: () => memoryGuard?.guestAdded(),
       ended: (ref) => peers.balance().ended(ref),
       moved: guestMoves(deps.events, self, nameOf),
-      silentMs: silenceOf(deps),
+      silentMs,
+      isAway: (home) =>
+        silentMs(home) > AWAY_MS && !deps.members().some((one) => one.overlay === home && isLiving(one)),
       cpuFlags: deps.members().find((member) => member.self)?.cpuFlags ?? [],
       criu: () => deps.migration.program,
       guestCpuPercent: () => guestCpuPercent(deps),

@@ -28,11 +28,16 @@ export function startPool(deps: JobsDeps, guests: Pick<Guests, 'all'>, homeOf: (
   });
 }
 
-export function startMemoryGuard(deps: JobsDeps, guests: Pick<Guests, 'all'>, homeOf: (member: string) => HomeOps) {
+export function startMemoryGuard(
+  deps: JobsDeps,
+  guests: Pick<Guests, 'all' | 'endedOrphans'>,
+  homeOf: (member: string) => HomeOps,
+) {
   return guardMemory({
     ...deps,
     cgroups: PATHS.jobCgroups,
     guests: () => guests.all(),
+    endedOrphans: guests.endedOrphans,
     homeOf,
     startWatchdog: () => startWatchdog(deps),
   });

@@ -30,6 +30,7 @@ import { startGuest } from './start/start-guest.ts';
 import { GuestViews, unenforcedOf } from './guest-views.ts';
 import { scanGuest } from './guard/adapt-guest.ts';
 import { dropHold } from './guard/guard-state.ts';
+import { EndedOrphans } from './ended-orphans.ts';
 
 /** This member's admission rules. `promised` is the memory that is reserved for guests and not used yet. */
 export interface HostRules extends LaneRules {
@@ -49,6 +50,8 @@ export class Guests implements HostOps, ImageReceiver {
   /** The guests whose programs were still running when they were discarded. */
   readonly #killed = new WeakSet<Guest>();
   readonly #views = new GuestViews();
+  /** The watch removes a guest that is entered here. Until then, it is no longer listed. */
+  readonly endedOrphans: EndedOrphans;
   /** Called when a guest is added. */
   onAdded: (() => void) | undefined;
 
@@ -56,6 +59,7 @@ export class Guests implements HostOps, ImageReceiver {
     this.#context = context;
     this.#send = send;
     this.#rules = rules;
+    this.endedOrphans = new EndedOrphans(context.log);
     this.#lanes = new IdleLanes(context, rules);
     mkdirSync(GUESTS_FOLDER, { recursive: true, mode: 0o700 });
     for (const name of readdirSync(GUESTS_FOLDER)) {
@@ -116,11 +120,14 @@ export class Guests implements HostOps, ImageReceiver {
     if (found !== undefined) throw new Refusal([found], { message: found.text });
   }
 
-  start: HostOps['start'] = (ref, spec, token) =>
-    this.#enqueue(ref, async (guest) => {
+  start: HostOps['start'] = async (ref, spec, token) => {
+    // Its program may have run, and a refusal would make home start it elsewhere. Home's next poll finds it missing.
+    if (this.endedOrphans.causeOf(ref) !== undefined) return {};
+    return await this.#enqueue(ref, async (guest) => {
       assignCpus(guest, spec, this.all());
       return { ...(await startGuest(guest, spec, token)), ...unenforcedOf(guest) };
     });
+  };
 
   cantmove: HostOps['cantmove'] = (ref) =>
     this.#enqueue(ref, async (guest) => {
@@ -195,6 +202,11 @@ export class Guests implements HostOps, ImageReceiver {
   }
 
   async discard(ref: GuestRef, lane?: LaneOffer): Promise<GuestExit> {
+    const endedBecause = this.endedOrphans.causeOf(ref);
+    return { ...(await this.#discard(ref, lane)), ...(endedBecause !== undefined && { endedBecause }) };
+  }
+
+  async #discard(ref: GuestRef, lane: LaneOffer | undefined): Promise<GuestExit> {
     const guest = this.#guests.get(keyOf(ref));
     if (!guest || guest.ref.home !== ref.home) return await this.#lanes.discard(ref).then(() => ({}));
     const exit = exitOf(guest);
@@ -245,7 +257,8 @@ export class Guests implements HostOps, ImageReceiver {
 
   async list(): Promise<readonly GuestView[]> {
     const now = this.#context.clock.now();
-    return this.all().map((guest) => this.#views.of(guest, now));
+    const listed = this.all().filter(({ ref }) => this.endedOrphans.causeOf(ref) === undefined);
+    return listed.map((guest) => this.#views.of(guest, now));
   }
 
   #sharedAddress({ home }: GuestRef, { address }: Reservation): string | undefined {
@@ -282,6 +295,8 @@ export class Guests implements HostOps, ImageReceiver {
   }
 
   #guest(ref: GuestRef): Guest {
+    const cause = this.endedOrphans.causeOf(ref);
+    if (cause !== undefined) throw new PlumpError('PLUMP_REFUSED', `it has ended the job, because ${cause}`);
     const guest = this.#guests.get(keyOf(ref));
     if (!guest || guest.ref.home !== ref.home)
       throw new PlumpError('PLUMP_REFUSED', `job ${ref.id} generation ${ref.generation} is not on this host`);

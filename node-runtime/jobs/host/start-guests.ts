@@ -24,6 +24,8 @@ export interface GuestsOptions {
   homeOf(member: string): HomeOps;
   /** Returns the time since a member was last heard, or Infinity if it has left or rebooted. */
   silentMs(member: string): number;
+  /** Whether this member takes a home for dead. */
+  isAway?(home: string): boolean;
   /** Whether this member accepts new guests of the home now. Without it, it always does. */
   readonly accepts?: (home: string) => boolean;
   /** Called when a guest has been reserved. */
@@ -48,7 +50,7 @@ const TOTAL_BYTES = os.totalmem();
 /** Recovers the guests of the previous agent and accepts new ones. Disposing it discards all guests. */
 export function startGuests(
   options: GuestsOptions,
-): HostOps & ImageReceiver & Pick<Guests, 'all' | 'closeLanes'> & AsyncDisposable {
+): HostOps & ImageReceiver & Pick<Guests, 'all' | 'closeLanes' | 'endedOrphans'> & AsyncDisposable {
   const { network, cgroups, clock, log } = options;
   const { self, namespace, links, gate } = network;
   prepareGuestsCgroup(cgroups);

@@ -1,13 +1,14 @@
 // Watches the guests of this host: reports exits to their homes and removes abandoned guests.
 import type { Clock } from '../../common/base/clock.ts';
 import { messageOf, PlumpError } from '../../common/base/errors.ts';
-import { type GuestAges, isAbandoned, isOrphan } from './core/abandoned.ts';
+import { type GuestAges, isAbandoned, hasWaitedTooLong } from './core/abandoned.ts';
 import type { Log } from '../../common/base/log.ts';
 import type { GuestExit, GuestRef } from '../../common/model/job/guest.ts';
 import { nextBackoffMs } from '../../common/base/backoff.ts';
 import { pollAfter } from '../../common/base/paced-polls.ts';
 import { CLEANUP_BACKOFF } from '../job/core/cleanup-backoff.ts';
 import type { HomeOps } from '../../common/model/job/guest-ops.ts';
+import { durationText } from '../../common/base/duration.ts';
 import type { Guest } from './guest.ts';
 import { exitOf } from './resources/guest-exit.ts';
 import type { Guests } from './guests.ts';
@@ -15,11 +16,13 @@ import { watchCgroup } from './linux/cgroup-events.ts';
 
 /** What the watcher needs. */
 export interface GuestWatchDeps {
-  readonly guests: Pick<Guests, 'all' | 'discard' | 'onAdded'>;
+  readonly guests: Pick<Guests, 'all' | 'discard' | 'onAdded' | 'endedOrphans'>;
   /** Returns the operations of a member in its role as a home. */
   homeOf(member: string): HomeOps;
   /** Returns the time since a member was last heard, or Infinity if it has left or rebooted. */
   silentMs(member: string): number;
+  /** Whether this member takes a home for dead. */
+  isAway?(home: string): boolean;
   /** Whether the homefs client of a running guest is gone. */
   hasLostFiles?(guest: Guest): boolean;
   /** Makes all pending calls on this home's files fail. */
@@ -99,7 +102,9 @@ export class GuestWatch implements Disposable {
   #check(guest: Guest): void {
     const { state } = guest.record;
     guest.retrySave();
-    if (state === 'running' && !guest.cgroup.populated) this.#runExclusive(guest, () => this.#ended(guest));
+    this.#restrainOrphan(guest);
+    if (this.#wasEnded(guest)) this.#runExclusive(guest, () => this.#remove(guest));
+    else if (state === 'running' && !guest.cgroup.populated) this.#runExclusive(guest, () => this.#ended(guest));
     else if (state === 'running' && this.#deps.hasLostFiles?.(guest) === true) {
       // Home treats a guest that is missing from the list as lost.
       this.#deps.log.warn("killing a guest that has lost its home's files", { job: guest.ref.id });
@@ -108,6 +113,21 @@ export class GuestWatch implements Disposable {
       this.#deps.log.warn('killing an abandoned guest', { job: guest.ref.id, home: guest.ref.home });
       this.#runExclusive(guest, () => this.#remove(guest));
     }
+  }
+
+  #restrainOrphan(guest: Guest): void {
+    const { isAway, log } = this.#deps;
+    if (isAway === undefined || guest.atHome) return;
+    try {
+      guest.restraint.isOrphan = isAway(guest.ref.home);
+      guest.restraint.apply();
+    } catch (error) {
+      log.debug('cannot change the priority of a guest', { error: messageOf(error) });
+    }
+  }
+
+  #wasEnded({ ref }: Guest): boolean {
+    return this.#deps.guests.endedOrphans.causeOf(ref) !== undefined;
   }
 
   #agesOf({ record: { state, spec }, ref, since, atHome }: Guest): GuestAges {
@@ -142,12 +162,16 @@ export class GuestWatch implements Disposable {
     }
   }
 
-  /** The guests of one home share their clients, so those are killed only when all of them are orphans. */
+  /** The guests of one home share their clients, so those are killed only when all of them are given up. */
   async #remove(guest: Guest): Promise<void> {
     const { guests } = this.#deps;
     const { home } = guest.ref;
     const ofHome = [guest, ...guests.all().filter(({ ref }) => ref.home === home)];
-    const isGone = guest.record.spec !== undefined && ofHome.every((other) => isOrphan(this.#agesOf(other)));
+    const { spec } = guest.record;
+    if (spec !== undefined && hasWaitedTooLong(this.#agesOf(guest)))
+      guests.endedOrphans.add(guest.ref, `its home was silent for ${durationText(spec.orphanMs / 1000)} (orphan-ttl)`);
+    const isGivenUp = (other: Guest) => this.#wasEnded(other) || hasWaitedTooLong(this.#agesOf(other));
+    const isGone = spec !== undefined && ofHome.every(isGivenUp);
     await Promise.all([guests.discard(guest.ref), isGone && this.#giveUp(home)]);
   }
 

@@ -73,8 +73,10 @@ export function guestKey({ home, id, generation }: GuestRef): string {
 function readGuest(guest: Guest, clock: Clock, waits: boolean): GuestReading {
   const { ref, record, cgroup, since } = guest;
   const { state, spec, want } = record;
-  const runs = state === 'running';
-  const coming = ARRIVING_STATES.includes(state);
+  // An orphan holds no slot and cannot be moved. Only its CPU time is read, which would count as background otherwise.
+  const { isOrphan } = guest.restraint;
+  const runs = state === 'running' && !isOrphan;
+  const coming = ARRIVING_STATES.includes(state) && !isOrphan;
   const traits = spec?.traits ?? { hints: [], locked: spec?.stays === true, ageMs: 0 };
   const ttyMs = runs && spec?.terminal !== undefined ? terminalUsed(cgroup.pids(), since, clock) : undefined;
   const { memoryBytes, ...usage } = usages.of(cgroup, clock.now(), (cpuMs, isAsleep) => ({
@@ -90,10 +92,10 @@ function readGuest(guest: Guest, clock: Clock, waits: boolean): GuestReading {
     program: `${spec?.user.uid} ${spec?.argv[0]}`,
     runs,
     coming,
-    inTransit: coming || GOING.includes(state),
+    inTransit: coming || (GOING.includes(state) && !isOrphan),
     hints: traits.hints,
     ...usage,
-    reservedCpus: typeof spec?.cores === 'number' ? spec.cores : undefined,
+    reservedCpus: typeof spec?.cores === 'number' && !isOrphan ? spec.cores : undefined,
     maxCpu: spec?.limits.cpuPercent,
     memoryMB: runs ? memoryBytes / MB : 0,
     maxMB: (spec?.limits.memoryBytes ?? 0) / MB,

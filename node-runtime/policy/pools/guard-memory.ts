@@ -7,11 +7,13 @@ import type { HomeOps } from '../../common/model/job/guest-ops.ts';
 import { type GuardedGuest, MemoryGuard, type MemoryGuardDeps } from './core/memory-guard.ts';
 import { ownProtectedCache, readCgroupMemory } from '../../system/linux/process/cgroup-memory.ts';
 import { openMemoryAlarm, setMemoryHigh } from './linux/memory-alarm.ts';
+import { EndedOrphans } from '../../jobs/host/ended-orphans.ts';
 
 export interface GuardMemoryDeps extends Pick<MemoryGuardDeps, 'clock' | 'log'> {
   /** The parent directory of the guests' cgroups. */
   readonly cgroups: string;
   guests(): readonly Guest[];
+  readonly endedOrphans: EndedOrphans;
   homeOf(member: string): HomeOps;
   /** Starts the process that thaws the guests and lifts the alarm's limit if this agent dies. */
   startWatchdog(): Disposable;
@@ -43,7 +45,7 @@ export function guardMemory(deps: GuardMemoryDeps): MemoryGuard | undefined {
   });
 }
 
-function guarded(guest: Guest, { homeOf }: GuardMemoryDeps): GuardedGuest {
+function guarded(guest: Guest, { homeOf, endedOrphans }: GuardMemoryDeps): GuardedGuest {
   const { ref, cgroup, restraint, atHome } = guest;
   return {
     atHome,
@@ -55,6 +57,11 @@ function guarded(guest: Guest, { homeOf }: GuardMemoryDeps): GuardedGuest {
       restraint.isHeld = isHeld;
       if (isHeld) restraint.freeze();
       else restraint.thaw();
+    },
+    isOrphan: () => restraint.isOrphan && guest.record.spec !== undefined && endedOrphans.causeOf(ref) === undefined,
+    end() {
+      endedOrphans.add(ref, 'it needed the memory while the home of the job was away');
+      cgroup.killNow();
     },
     limit: (bytes) => cgroup.limitMemory(bytes),
     leave: () => homeOf(ref.home).findRoom(ref, cgroup.memoryBytes),

@@ -238,6 +238,8 @@ export const decodeGuestExit = object({
   /** Set if the kernel has killed it for memory: its peak, or 0 if that is unknown. */
   killedAtBytes: optional(integer()),
   usage: optional(decodeGuestUsage),
+  /** Why the host has ended the guest while its home was away. */
+  endedBecause: optional(text({ max: 256, pattern: NO_CONTROLS })),
   /** The answer to a {@link LaneOffer}. */
   isLaneKept: optional(boolean),
 });

@@ -16,10 +16,10 @@ const RESERVATION_TTL_MS = 120_000;
 
 /** Returns true if the host should kill this guest. */
 export function isAbandoned(ages: GuestAges): boolean {
-  return (ages.state === 'reserved' && ages.heldMs > RESERVATION_TTL_MS) || isOrphan(ages);
+  return (ages.state === 'reserved' && ages.heldMs > RESERVATION_TTL_MS) || hasWaitedTooLong(ages);
 }
 
 /** Returns true if home has been silent for longer than this guest may wait. */
-export function isOrphan({ orphanMs, homeSilentMs }: GuestAges): boolean {
+export function hasWaitedTooLong({ orphanMs, homeSilentMs }: GuestAges): boolean {
   return homeSilentMs > (orphanMs ?? RESERVATION_TTL_MS);
 }

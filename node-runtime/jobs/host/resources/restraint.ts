@@ -23,6 +23,8 @@ export class Restraint {
   cpuPercent: number | undefined;
   /** The guest has the lowest priority. It takes effect with {@link apply}. */
   yields = false;
+  /** Its home is away, so it has the lowest priority and holds no slot. It takes effect with {@link apply}. */
+  isOrphan = false;
   /** The guest has outgrown this member, and must not run on until it has left. */
   isHeld = false;
   #applied: string | undefined;
@@ -35,7 +37,7 @@ export class Restraint {
 
   /** The lowest nice value that the guest may have away from home. */
   get minNice(): number {
-    return this.yields ? LOWEST_PRIORITY : 0;
+    return this.yields || this.isOrphan ? LOWEST_PRIORITY : 0;
   }
 
   /** Returns the smaller of the job's own CPU limit and its share, as a part of its limits. */
@@ -46,7 +48,7 @@ export class Restraint {
   /** Writes a change to the cgroup. Returns false if that has to wait until the guest runs. */
   apply(): boolean {
     const { record, cgroup } = this.#guest;
-    const wanted = `${this.cpuPercent} ${this.yields}`;
+    const wanted = `${this.cpuPercent} ${this.minNice}`;
     if (this.#applied === wanted) return true;
     if (record.state !== 'running') return false;
     cgroup.adjust(this.#guest.limits);

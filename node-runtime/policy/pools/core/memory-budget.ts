@@ -50,6 +50,11 @@ export function isShort(member: MemberMemory): boolean {
   return usable(member) < headroom(member) + step(member);
 }
 
+/** Guests are held or limited well before this, so it means that the member's own programs need the memory. */
+export function isExhausted(member: MemberMemory): boolean {
+  return usable(member) < headroom(member) / 2;
+}
+
 /**
  * Returns the size of all jobs together at which the kernel should slow them down and wake the agent. It always leaves
  * some room, so that jobs which do not grow keep their speed and their cached files.

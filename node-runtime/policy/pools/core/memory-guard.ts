@@ -8,6 +8,7 @@ import {
   type CgroupMemory,
   grantedSize,
   Growth,
+  isExhausted,
   isShort,
   killSize,
   type MemberMemory,
@@ -28,6 +29,10 @@ export interface GuardedGuest {
   hold(isHeld: boolean): void;
   /** Sets or lifts the size at which the kernel kills it. */
   limit(bytes: number | undefined): void;
+  /** Its home is away, and it has not been ended yet. */
+  isOrphan(): boolean;
+  /** Kills an orphan for its memory. */
+  end(): void;
   /** Asks its home to move it. Resolves when it is gone, or rejects with PLUMP_REFUSED if it stays. */
   leave(): Promise<void>;
 }
@@ -58,6 +63,9 @@ export const MAX_HELD_MS = 120_000;
 /** A guest that could not leave and still grows is held again after this time, because the obstacle may be gone. */
 export const RETRY_DELAY_MS = 10_000;
 
+/** An exhausted member ends an orphan after this time, and the next one after as long again. */
+const EXHAUSTED_MS = 5000;
+
 /** A guest that could not leave. */
 interface Stayer {
   readonly sinceMs: number;
@@ -80,10 +88,12 @@ export class MemoryGuard implements Disposable {
   #isAlarmSet = false;
   #isCheckDue = false;
   #checkedMs = Number.NEGATIVE_INFINITY;
+  #hadRoomMs: number;
   #hadGuestsMs = Number.NEGATIVE_INFINITY;
 
   constructor(deps: MemoryGuardDeps) {
     this.#deps = deps;
+    this.#hadRoomMs = deps.clock.now();
     // The previous agent may have left limits behind.
     for (const guest of deps.guests()) if (!guest.hasOwnLimit()) this.#try(() => guest.limit(undefined));
     this.#check();
@@ -136,6 +146,9 @@ export class MemoryGuard implements Disposable {
     const grower = this.#growth.blame(member, new Map(suspects.map((guest) => [guest, guest.size()])));
     if (grower !== undefined) this.#held.add(grower);
     for (const guest of this.#held) this.#try(() => guest.hold(true));
+    // A guest that is held frees its memory when it leaves.
+    if (!isExhausted(member) || this.#held.size > 0) this.#hadRoomMs = this.#deps.clock.now();
+    else if (this.#deps.clock.now() - this.#hadRoomMs >= EXHAUSTED_MS) this.#endOrphan();
     for (const [guest, stayer] of this.#stayers)
       this.#try(() => {
         if (!short || !all.includes(guest) || this.#held.has(guest)) this.#unlimit(guest);
@@ -166,9 +179,21 @@ export class MemoryGuard implements Disposable {
     }
     if (this.#leaving !== leaving) return;
     this.#leaving = undefined;
-    if (failure) this.#stay(guest, messageOf(failure.error));
+    // An orphan makes room for a guest whose home is there and cannot move it.
+    const hasRoom = failure && isRefusal(failure.error) && isShort(this.#deps.member()) && this.#endOrphan();
+    if (failure && hasRoom !== true) this.#stay(guest, messageOf(failure.error));
     else this.#release(guest);
     this.#check();
+  }
+
+  /** Ends the largest orphan, and returns whether there was one. One that has only its result left is too small to help. */
+  #endOrphan(): boolean {
+    const { guests, member, clock } = this.#deps;
+    const orphans = guests().filter((guest) => guest.isOrphan() && guest.size() > tolerance(member()));
+    const [largest] = orphans.toSorted((a, b) => b.size() - a.size());
+    this.#try(() => largest?.end());
+    this.#hadRoomMs = clock.now();
+    return largest !== undefined;
   }
 
   #stay(guest: GuardedGuest, reason: string): void {

@@ -14,6 +14,11 @@ import { VirtualClock } from '../../../helpers/common/virtual-clock.ts';
 const log = makeLog({ write: () => {}, wall: () => 0, level: 'error', readable: false });
 const ref = { home: 'fd00::1', id: '0badcafe', generation: 1 };
 
+function endedOrphans() {
+  const causes = new Map();
+  return { add: (ended, cause) => causes.set(ended, cause), causeOf: (ended) => causes.get(ended) };
+}
+
 /**
  * Watches one guest that has exited for a minute, and returns how often the exit was reported.
  * @param answers home's successive answers: an error, or undefined for success
@@ -34,7 +39,12 @@ async function countExitReports(...answers: readonly (PlumpError | undefined)[])
   const guests = [guest];
   let reports = 0;
   using _ = new GuestWatch({
-    guests: { all: () => guests, discard: async () => (guests.pop(), {}), onAdded: undefined },
+    guests: {
+      all: () => guests,
+      discard: async () => (guests.pop(), {}),
+      onAdded: undefined,
+      endedOrphans: endedOrphans(),
+    },
     homeOf: () => ({
       exited: async () => {
         const answer = answers[reports++];
@@ -78,6 +88,7 @@ test('the removal of an unkillable guest is retried with backoff', async (t) => 
         throw new PlumpError('PLUMP_TIMEOUT', '1 task did not exit after SIGKILL');
       },
       onAdded: undefined,
+      endedOrphans: endedOrphans(),
     },
     homeOf: () => ({
       exited: async () => {},
@@ -110,6 +121,7 @@ test('the files of a silent home are given up once, and only when its last guest
       all: () => guests,
       discard: async (gone) => ((guests = guests.filter((guest) => guest.ref !== gone)), {}),
       onAdded: undefined,
+      endedOrphans: endedOrphans(),
     },
     homeOf: () => t.fail('no request is sent to a silent home'),
     silentMs: () => clock.now() - begun,
@@ -136,7 +148,7 @@ test('a guest is checked seldom while it runs, and soon after the kernel reports
     cgroup: { directory, populated: true },
     retrySave: () => checks++,
   };
-  using _ = new GuestWatch({ guests: { all: () => [guest] }, clock, log } as never);
+  using _ = new GuestWatch({ guests: { all: () => [guest], endedOrphans: endedOrphans() }, clock, log } as never);
   clock.pass(10_000);
   t.is(checks, 6);
   const scheduled = clock.nextDue();

@@ -19,6 +19,7 @@ class FakeGuest implements GuardedGuest {
   isDumping = false;
   isHeld = false;
   isKilled = false;
+  isHomeAway = false;
   mb = 0;
   limitBytes: number | undefined;
   /** Home's pending answer. */
@@ -30,6 +31,8 @@ class FakeGuest implements GuardedGuest {
   memory = () => ({ used: this.size(), cache: 0 });
   hold = (isHeld: boolean) => void (this.isHeld = isHeld);
   limit = (bytes: number | undefined) => void (this.limitBytes = bytes);
+  isOrphan = () => this.isHomeAway && !this.isKilled;
+  end = () => void Object.assign(this, { isKilled: true, mb: 0 });
   leave = () => (this.request = Promise.withResolvers()).promise;
 }
 
@@ -259,4 +262,27 @@ test("an agent that stops releases its guests, and a new one lifts its predecess
   member.guests.push(limited);
   member.startGuard();
   t.deepEqual([guest.limitBytes, limited.limitBytes], [undefined, MB]);
+});
+
+test('the largest orphan makes room for a guest that grows and cannot leave, and the other one stays', async (t) => {
+  const member = new Member();
+  const orphans = [100, 500].map((mb) => member.add({ mb, isHomeAway: true }));
+  const grower = member.add();
+  await member.grow(600, grower);
+  await member.refuse(grower);
+  await member.grow(600, grower);
+  t.deepEqual(
+    [...orphans, grower].map(({ mb }) => mb),
+    [100, 0, 600],
+  );
+});
+
+test("an orphan may fill its host, and is ended only when the host's own programs need the memory", async (t) => {
+  const member = new Member();
+  const orphan = member.add({ mb: 855, isHomeAway: true });
+  await member.clock.passGently(60_000);
+  t.false(orphan.isKilled);
+  member.otherMB += 35;
+  await member.clock.passGently(60_000);
+  t.true(orphan.isKilled);
 });
