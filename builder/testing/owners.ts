@@ -43,6 +43,7 @@ export const OWNERS: Readonly<Record<string, readonly [string] | readonly [strin
   'node-runtime/jobs/home-services/linux/user-links': ['inner-jobs'],
   'node-runtime/jobs/home/': ['aborts', 'room'],
   'node-runtime/jobs/home/core/checkpoints/': ['checkpoints', 'trial-restore'],
+  'node-runtime/jobs/home/core/hosts/': ['absence', 'aborts'],
   'node-runtime/jobs/home/core/migration/': ['aborts', 'faults'],
   'node-runtime/jobs/home/core/migration/outgrowth': ['memory'],
   'node-runtime/jobs/home/core/start/lanes': ['lanes'],

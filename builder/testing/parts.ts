@@ -46,6 +46,7 @@ export const NATIVE_PARTS: readonly Part[] = [
   part('upkeep', 'cluster', 'a node on battery sends its guests away, and one of another protocol is rebooted'),
   part('surroundings', 'cluster', "migrating jobs keep home's PIDs, names and ports"),
   part('hosts', 'cluster', 'lost homes, hostile hosts, a host that shuts down'),
+  part('absence', 'cluster', 'jobs wait for a home that is offline, unless somebody waits for their locks'),
   part('mfs', 'cluster', '/mfs: rights, refusals, jobs that follow their files, a dead member'),
   part('membership', 'cluster', 'failure detection, rejoining, lab commands'),
   part('native', 'cluster', 'the native lab: isolation, migration, faults, cleanup (needs root)'),

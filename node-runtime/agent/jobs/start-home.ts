@@ -26,6 +26,9 @@ import type { MemberClient } from '../../network/rpc/member-client.ts';
 import type { JobsDeps } from './jobs-deps.ts';
 import { messageOf } from '../../common/base/errors.ts';
 import { Deputies } from '../../jobs/home/deputies.ts';
+import type { NetworkAccess } from '../../jobs/home/core/hosts/own-networks.ts';
+import { lanPaths } from './lan-paths.ts';
+import { machineNetworks } from '../../jobs/home/linux/network-state.ts';
 
 /** The services that a home works with. */
 interface HomePeers extends Pick<CopiesDeps, 'guests'> {
@@ -71,6 +74,7 @@ export function startHome(services: AsyncDisposableStack, deps: JobsDeps, parts:
       journal,
       memory: memberFileOf(deps),
       relay,
+      network: networksOf(deps),
       pids: new MachinePids(path.join(PATHS.run, 'pid-ranges.json'), clock, deps.log),
       host: (member) => withFaults('home', member === self ? withFaults('host', guard.for(self)) : client.host(member)),
       ping: async (member) => (member === self ? undefined : client.ping(member)),
@@ -98,6 +102,11 @@ function lostText(jobs: readonly Job[]): string {
   const names = jobs.slice(0, MAX_LOST_SHOWN).map(({ spec }) => textOf(spec.argv.join(' ').slice(0, 60)));
   const more = jobs.length > names.length ? ` and ${jobs.length - names.length} more` : '';
   return `these jobs ended when this machine shut down: ${names.join(', ')}${more}`;
+}
+
+function networksOf(deps: JobsDeps): NetworkAccess {
+  const pathTo = lanPaths(deps);
+  return machineNetworks(path.join(PATHS.run, 'networks.json'), (member) => pathTo(member).addresses[0], deps.log);
 }
 
 export function memberFileOf({ log }: JobsDeps) {

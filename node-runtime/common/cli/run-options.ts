@@ -93,7 +93,7 @@ export const RUN_OPTIONS = {
     value: 'TIME',
     reader: 'read_time',
     takes: 'a time, as 90s, 10m or 2h',
-    help: 'how long to wait for an unreachable host before the job is given up',
+    help: 'how long to wait for an unreachable host, even if this PC itself is offline',
   },
   checkpoint: {
     type: 'string',

@@ -85,12 +85,12 @@ export async function runProgram(
       mounts: mounts.slice(0, MAX_MOUNTS),
       limits: limitsOf(request),
       ...cores,
-      orphanMs: Math.max(deps.settings.orphanTtlMs, lostTtlMs),
     },
     used: isSmallHome ? [NOT_SERVED] : excessMounts(mounts),
     hostNetwork: request.hostNetwork || isSmallHome,
     options: {
       ...options,
+      ...(request.lostTtlMs !== undefined && { hasOwnLostTtl: true }),
       ...cores,
       ...architectureOf(request, say),
       ...originOf(caller, request),

@@ -55,7 +55,7 @@ function defaultJobs(memoryBytes: number): number {
 
 const DEFAULTS = {
   lostTtlSeconds: 120,
-  orphanTtlSeconds: 900,
+  orphanTtlSeconds: 72 * 3600,
   lingerSeconds: 30,
   jobs: defaultJobs(os.totalmem()),
   queue: 4000,

@@ -135,6 +135,8 @@ test.serial('an ordinary process is captured, and comes home again', async (t) =
 
 test.serial("a job continues after a change of the head's address, which stops serve", async (t) => {
   t.timeout(600_000);
+  // The suspend of the next test lasts longer than this.
+  await asRoot('plumpos ctl set lost-ttl 20');
   const job = `plumpos run --on ${node} python3 count.py; echo status $?`;
   await typed(`rm -f pid stop; : >out; setsid sh -c '${job}' >out 2>err </dev/null &`);
   await jobContinues();
@@ -147,7 +149,7 @@ test.serial("a job continues after a change of the head's address, which stops s
   t.regex(held, /^PlumpOS .*handle-lid-switch +jobs run +block$/);
 });
 
-test.serial('the job continues after a suspend, and its output is whole', async (t) => {
+test.serial('the job continues after a suspend beyond lost-ttl, and its output is whole', async (t) => {
   t.timeout(600_000);
   // The virtual PC's alarm does not wake it. With pm_test, Linux suspends processes and devices, waits, and resumes.
   await asRoot(`echo s2idle >/sys/power/mem_sleep; echo devices >/sys/power/pm_test

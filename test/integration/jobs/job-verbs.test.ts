@@ -210,7 +210,7 @@ test.serial(
 );
 
 test.serial('anyone can read the limits, and only root can set them, within their ranges', async (t) => {
-  t.regex((await run('plumpos ctl'))[1], /^lost-ttl 120\norphan-ttl 900\njobs 50\nqueue 4000\nmoves 2$/m);
+  t.regex((await run('plumpos ctl'))[1], /^lost-ttl 120\norphan-ttl 259200\njobs 50\nqueue 4000\nmoves 2$/m);
   t.deepEqual(await run('plumpos ctl set jobs 9'), [
     1,
     'plumpos: only root may change this member (PLUMP_DENIED)\n  use sudo\n',

@@ -28,3 +28,13 @@ export function isOnSubnet(address: string, nic: { readonly address: string; rea
 export function isLinkLocal(address: string): boolean {
   return address.startsWith('169.254.');
 }
+
+/** The network of an address, as in 192.168.1.0/24. */
+export function subnetAround(address: string, prefix: number): string {
+  const kept = (byte: string, at: number) => Number(byte) & (0xff00 >> Math.max(0, Math.min(8, prefix - 8 * at)));
+  return `${address.split('.').map(kept).join('.')}/${prefix}`;
+}
+
+export function isInSubnet(address: string, subnet: string): boolean {
+  return subnetAround(address, Number(subnet.split('/')[1])) === subnet;
+}

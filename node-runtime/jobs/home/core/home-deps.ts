@@ -13,6 +13,7 @@ import type { Job } from '../../job/core/job.ts';
 import type { PidSpace } from './start/pid-ranges.ts';
 import type { Candidate } from './start/placement.ts';
 import type { UserFiles } from './user-files.ts';
+import type { NetworkAccess } from './hosts/own-networks.ts';
 
 /** The table that tells home's relay where to find each job's shim. */
 export interface RelayTable {
@@ -22,6 +23,8 @@ export interface RelayTable {
   connect(job: Job): Promise<void>;
   /** Makes the deputy print the text, if any, and exit with the status. */
   over(job: Job, status: number, text: string): Promise<void>;
+  /** Makes the deputy print a warning and go on. */
+  warn(job: Job, text: string): Promise<void>;
   /** Removes the entry of a job whose deputy has exited. */
   remove(job: Job): Promise<void>;
 }
@@ -125,6 +128,8 @@ export interface HomeDeps {
   readonly balance?: HomeBalance;
   /** Without it, only programs that were started as jobs can migrate. */
   readonly captures?: CaptureOps;
+  /** Without it, home's own network always counts as up. */
+  readonly network?: NetworkAccess;
   /** Without it, jobs have no checkpoints. */
   readonly checkpoints?: CheckpointStore;
   /** Without it, the names of a job's files are trusted. */

@@ -14,6 +14,8 @@ import { Lanes } from './start/lanes.ts';
 import { LimitNotices } from './limit-notices.ts';
 import { withLivenessTracking } from './hosts/liveness-tracking.ts';
 import { StaleCopies } from './hosts/stale-copies.ts';
+import { Notices } from './notices.ts';
+import { OwnNetworks } from './hosts/own-networks.ts';
 
 export type HomeParts = ReturnType<typeof createHomeParts>;
 
@@ -24,7 +26,12 @@ export type Uses<Name extends keyof HomeParts> = Readonly<Pick<HomeParts, Name>>
 export function createHomeParts(given: HomeDeps, recovered: readonly Job[], hooks: readonly JobHook[]) {
   const { clock, event, members, settings } = given;
   const liveness = new HostLiveness(clock, given.memory, () => given.members());
-  const host = (member: string) => withLivenessTracking(given.host(member), () => liveness.heard(member));
+  const networks = given.network && new OwnNetworks(given.network, clock);
+  const heard = (member: string) => {
+    liveness.heard(member);
+    if (member !== given.self) networks?.reached(member);
+  };
+  const host = (member: string) => withLivenessTracking(given.host(member), () => heard(member));
   const onJournalError = (error: unknown) => event('job.journal', `cannot update the job journal: ${messageOf(error)}`);
   const table = new JobTable(given.journal, recovered, onJournalError);
   const isAlive = (member: string) => members().some(({ overlay, state }) => overlay === member && state === 'alive');
@@ -43,5 +50,6 @@ export function createHomeParts(given: HomeDeps, recovered: readonly Job[], hook
   const records = new JobRecords(base);
   const staleCopies = new StaleCopies({ ...base, life, records });
   const ending = new Ending({ ...base, life, staleCopies });
-  return { ...base, life, records, staleCopies, ending, limitNotices: new LimitNotices(base) };
+  const notices = new Notices(base);
+  return { ...base, life, records, staleCopies, ending, networks, notices, limitNotices: new LimitNotices(base) };
 }

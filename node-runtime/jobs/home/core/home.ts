@@ -38,6 +38,7 @@ import { recoverJob } from './recover.ts';
 import { Signals } from './signals.ts';
 import { viewOf } from './views.ts';
 import { HostWatch, POLL_INTERVAL_MS } from './hosts/watch.ts';
+import { Silence } from './hosts/silence.ts';
 
 /** How long to wait for a status that a deputy sent just before it exited. */
 const STATUS_GRACE_MS = 3000;
@@ -85,6 +86,7 @@ export class Home implements Disposable {
       parts.access,
       parts.lanes,
       new HostWatch(parts),
+      new Silence(parts),
       this.#signals,
       this.#queue,
       new Starvation(parts, this.#mover),

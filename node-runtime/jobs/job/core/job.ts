@@ -39,6 +39,8 @@ export interface JobOptions extends ProgramNeeds {
   /** The value of `--cores`. */
   readonly cores?: Cores;
   readonly lostTtlMs: number;
+  /** It comes from `--lost-ttl`, and so also applies while home has lost its own network. */
+  readonly hasOwnLostTtl?: boolean;
   /** The values of `--checkpoint` and `--retries`. */
   readonly checkpointMs?: number;
   readonly retries?: number;

@@ -37,7 +37,7 @@ function violationsOfLiveJob({ room, job, locks, status }: Expectation): string[
     ...(status === undefined ? [] : ['the job should have ended']),
     ...mismatch('signals', room.signals.heard(job), room.signals.wanted(job)),
     ...(!isInTransit(job) ? [] : ['the migration has not finished']),
-    ...(job.staleCopies.length === 0 ? [] : ['a stale copy remains']),
+    ...(job.staleCopies.every(({ member }) => isOff(room, member)) ? [] : ['a stale copy remains']),
     ...mismatch('copies', room.copies(), [{ on: host, runs: true, state: 'running' }]),
     ...mismatch('images', room.images(), []),
     ...mismatch('access', [...room.kernel.access.keys()], job.local ? [] : [`1000 ${job.host}`]),
@@ -51,10 +51,7 @@ function violationsOfLiveJob({ room, job, locks, status }: Expectation): string[
 
 function violationsOfEndedJob({ room, job, mayEnd, status = 125 }: Expectation): string[] {
   const allowed = mayEnd();
-  // The journal keeps the copy on a member that never answers again.
-  const isSilent = (member: string) =>
-    [...room.members.values()].every(({ host, power }) => !power || host.overlay !== member);
-  const isKept = jobsIn(room.journal).some(({ staleCopies }) => staleCopies.some(({ member }) => isSilent(member)));
+  const isKept = jobsIn(room.journal).some(({ staleCopies }) => staleCopies.some(({ member }) => isOff(room, member)));
   const told = room.deputies.told.get(job.id);
   const text = told?.text ?? '';
   return [
@@ -69,6 +66,11 @@ function violationsOfEndedJob({ room, job, mayEnd, status = 125 }: Expectation):
     ...mismatch('lock', room.files.lockedBy(), []),
     ...mismatch('deputies', [...room.deputies.all.keys()], []),
   ];
+}
+
+/** The journal keeps the copy on a member that never answers again. */
+function isOff(room: MoveRoom, member: string): boolean {
+  return room.members.get(member)?.power !== true;
 }
 
 function mismatch(what: string, actual: unknown, expected: unknown): string[] {

@@ -21,6 +21,7 @@ export class Deputies {
   readonly all = new Map<string, MemoryDeputy>();
   /** The end that was reported to each deputy, kept after it has exited. */
   readonly told = new Map<string, Told>();
+  readonly warnings: string[] = [];
 
   /** Kills the job's deputy. The agent notices at its next poll. */
   kill(job: Job): void {
@@ -32,6 +33,7 @@ export class Deputies {
       wait: async (job) => void (this.#of(job).stream = 'wait'),
       connect: async (job) => void (this.#of(job).stream = job.host),
       over: async (job, status, text) => this.#tell(job, { status, text }),
+      warn: async (_job, text) => void this.warnings.push(text),
       remove: async (job) => void this.all.delete(job.id),
     };
   }

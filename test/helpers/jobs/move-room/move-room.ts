@@ -303,6 +303,7 @@ export class MoveRoom {
       settings: () => this.settings,
       number: () => 1,
       ...(this.#options.balance && { balance: this.#options.balance.home }),
+      ...(this.#options.network && { network: this.#options.network }),
       ...(this.#options.captures && { captures: this.#options.captures(alive) }),
       newToken: () => Array.from({ length: 32 }, () => Math.floor(this.random() * 16).toString(16)).join(''),
       recordEnd: (job) => void (alive() && this.records.set(job.pid, job)),

@@ -1,4 +1,5 @@
 // The options of a MoveRoom.
+import type { NetworkAccess } from '#runtime/jobs/home/core/hosts/own-networks.ts';
 import type { CaptureOps } from '#runtime/jobs/home/core/capture-ops.ts';
 import type { HomeBalance } from '#runtime/jobs/home/core/home-deps.ts';
 import type { HostOps } from '#runtime/common/model/job/guest-ops.ts';
@@ -15,6 +16,7 @@ export interface RoomOptions {
   readonly locks?: boolean;
   readonly hosts?: readonly string[];
   readonly balance?: RoomBalance;
+  readonly network?: NetworkAccess;
   /** Returns the capture steps of one agent of home. `alive` is false once that agent has been killed. */
   captures?(alive: () => boolean): CaptureOps;
 }

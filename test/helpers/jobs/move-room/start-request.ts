@@ -54,7 +54,7 @@ export function startRequest(
   where: JobOptions['where'],
   {
     argv = ['awk'],
-    lostTtlMs = 120_000,
+    lostTtlMs,
     pid = 4711,
     uid,
     now = false,
@@ -80,7 +80,6 @@ export function startRequest(
     spec: jobSpec({
       pid,
       argv,
-      orphanMs: ORPHAN_MS,
       ...(limits && { limits }),
       ...(cores && { cores }),
       ...(uid !== undefined && { user: { uid, gid: uid, groups: [] } }),
@@ -100,7 +99,8 @@ export function startRequest(
       ...architecture,
       ...recovery,
       memoryBytes,
-      lostTtlMs,
+      lostTtlMs: lostTtlMs ?? SETTINGS.lostTtlMs,
+      hasOwnLostTtl: lostTtlMs !== undefined,
       publish,
     },
     now,

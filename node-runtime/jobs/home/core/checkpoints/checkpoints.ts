@@ -25,6 +25,7 @@ import { recoveryOf } from './recovery.ts';
 import { relaunch, type RelaunchDeps } from './relaunch.ts';
 import { takeCheckpoint, type TakeDeps, type Taken } from './take-checkpoint.ts';
 import { type TrialReport, trialRestore } from './trial-restore.ts';
+import type { Uses } from '../home-parts.ts';
 
 /** All checkpoints share home's network and disk, so more at one time would only pause each job for longer. */
 const MAX_TRANSFERS = 2;
@@ -36,7 +37,7 @@ const MAX_GENERATION = 990_000;
 const REPORT_TIMEOUT_MS = 10_000;
 const POLL_INTERVAL_MS = 100;
 
-type Deps = TakeDeps & RelaunchDeps;
+type Deps = TakeDeps & RelaunchDeps & Uses<'notices'>;
 
 /** What checkpoints need from the part that migrates jobs. */
 export interface Moves {
@@ -236,6 +237,7 @@ export class Checkpoints implements JobHook {
       if (hasEnded(job) || stop.aborted || this.#problems.get(job) === problem) return;
       this.#problems.set(job, problem);
       event('job.unsaved', `job ${pid} got no new checkpoint: ${problem}`, { pid, id: job.id });
+      this.#home.notices.warn(job, 'unsaved', `the job got no new checkpoint: ${problem}`);
     }
   }
 

@@ -14,8 +14,6 @@ import type { JobRecords } from '../job-records.ts';
 import type { JobTable } from '../job-table.ts';
 import type { Lanes } from '../start/lanes.ts';
 
-/** Added to a job's `orphan-ttl`. After that time a host that cannot reach home has certainly killed the guest. */
-const ORPHAN_MARGIN_MS = 60_000;
 /** A host normally removes an ended job in a second or two. The timeout is the limit for a slow one. */
 const CLEAR_POLL = { intervalMs: 100, timeoutMs: 30_000 } as const;
 
@@ -86,7 +84,7 @@ export class StaleCopies {
 
   /** Whether the job's IP address is still in use by the job or by a stale copy. */
   holdsAddress(job: Job): boolean {
-    return !hasEnded(job) || job.staleCopies.some((copy) => !this.#hasExpired(job, copy));
+    return !hasEnded(job) || job.staleCopies.length > 0;
   }
 
   /** Takes a host's last report on a copy. If it tells after the job's end that the job was killed, that counts. */
@@ -130,19 +128,13 @@ export class StaleCopies {
       this.copyEnded(job, copy, await lanes.discard(job, copy));
       return true;
     } catch (error) {
-      // A copy that was running may have left pending writes, so its member stays fenced until it answers.
-      if (error instanceof PlumpError && error.code === 'PLUMP_UNREACHABLE')
-        return !copy.runs && this.#hasExpired(job, copy);
+      // No length of silence proves that the copy is gone: its host may have slept as well.
+      if (error instanceof PlumpError && error.code === 'PLUMP_UNREACHABLE') return false;
       if (backoff === undefined)
         event('job.left-over', `${liveness.name(member)} could not remove a stale copy yet: ${messageOf(error)}`);
       const waitMs = nextBackoffMs(CLEANUP_BACKOFF, backoff?.waitMs);
       this.#backoffs.set(copy, { retryAtMs: clock.now() + waitMs, waitMs });
       return false;
     }
-  }
-
-  /** Whether the member has been silent for so long that it has killed this copy itself. */
-  #hasExpired({ spec }: Job, { member }: StaleCopy): boolean {
-    return this.#home.liveness.silentMs(member) > spec.orphanMs + ORPHAN_MARGIN_MS;
   }
 }

@@ -1,10 +1,10 @@
-// Polls the hosts of this home's jobs. See "Lost members" in docs/internals/migration.md.
+// Polls the hosts of this home's jobs. See docs/internals/lost-members.md.
 import type { GuestView } from '../../../../common/model/job/guest.ts';
 import { messageOf } from '../../../../common/base/errors.ts';
 import type { JobHook } from '../hooks.ts';
 import { currentCopyIn, reportAt } from './host-reports.ts';
 import type { Uses } from '../home-parts.ts';
-import { comingCopies, type Job, moveOf } from '../../../job/core/job.ts';
+import { comingCopies, currentRef, type Job, moveOf } from '../../../job/core/job.ts';
 import { hasEnded, isOwnedByHost, isUnderWay } from '../../../job/core/job-state.ts';
 
 type Deps = Uses<
@@ -27,8 +27,8 @@ type Deps = Uses<
 export const POLL_INTERVAL_MS = 2000;
 
 /**
- * Compares each host's guests with the job table. It ends jobs whose host has rebooted, left or been silent for too
- * long, and removes stale copies that could not be removed earlier.
+ * Compares each host's guests with the job table. It ends jobs whose host has rebooted or left,
+ * and removes stale copies that could not be removed earlier.
  */
 export class HostWatch implements JobHook {
   readonly #home: Deps;
@@ -151,21 +151,28 @@ export class HostWatch implements JobHook {
   }
 
   #checkGuest(job: Job, view: GuestView | undefined, before: GuestView | undefined): void {
-    const { liveness } = this.#home;
-    if (view === undefined) this.#end(job, `${liveness.name(job.host)} no longer has the job`);
+    if (view === undefined) void this.#loseMissing(job);
     // Wait for a second `over` report, because the host's own exit notification may still be in transit.
     else if (view.state === 'over' && before?.state === 'over') this.#end(job, '');
+  }
+
+  /** A host that has ended the guest by itself tells why in its answer to `discard`. */
+  async #loseMissing(job: Job): Promise<void> {
+    const { host, self, liveness } = this.#home;
+    const name = liveness.name(job.host);
+    const exit = await host(job.host)
+      .discard(currentRef(self, job))
+      .catch(() => undefined);
+    const cause = exit?.endedBecause;
+    this.#end(job, cause === undefined ? `${name} no longer has the job` : `${name} ended the job, because ${cause}`);
   }
 
   #checkHost(job: Job): void {
     const { liveness } = this.#home;
     const name = liveness.name(job.host);
     const fate = liveness.statusOf(job.host);
-    const silent = liveness.unresponsiveMs(job.host);
     if (fate === 'rebooted') this.#end(job, `its host ${name} was rebooted`);
     else if (fate === 'left') this.#end(job, `its host ${name} left the cluster`);
-    else if (silent >= job.options.lostTtlMs)
-      this.#end(job, `its host ${name} has been silent for ${Math.round(silent / 1000)} s`);
   }
 
   #end(job: Job, text: string): void {

@@ -12,6 +12,8 @@ import { byBalancer, bySlot, type OfferDeps } from './start-offers.ts';
 
 /** More concurrent starts would only compete for the same disks and CPUs. */
 const MAX_CONCURRENT_STARTS = 16;
+/** A start that waits for an unreachable host can last for days, so it lets the next one begin after this time. */
+const MAX_TURN_MS = 60_000;
 const NOEXEC_STATUS = 126;
 const NOTFOUND_STATUS = 127;
 const ENOENT = 2;
@@ -59,6 +61,9 @@ export class Launcher {
     const user = String(job.spec.user.uid);
     using inSlot = bySlot(home, slot);
     await this.#starting.enter(home.stop, () => {}, user);
+    using turn = new DisposableStack();
+    turn.defer(() => this.#starting.leave(user));
+    turn.use(home.clock.after(MAX_TURN_MS, () => turn.dispose()));
     const withdraw = () => {
       job.isDeputyGone = true;
       void home.ending.end(job, { status: undefined, text: '' }).catch(() => {});
@@ -88,7 +93,6 @@ export class Launcher {
       throw error;
     } finally {
       withdrawn?.removeEventListener('abort', withdraw);
-      this.#starting.leave(user);
     }
   }
 }

@@ -8,13 +8,13 @@ import { type JobUsage, NO_USAGE } from '../../../job/core/job-usage.ts';
 import type { Lane } from './lanes.ts';
 import { pinnedObstacles, staysHome } from './placement.ts';
 
-type Deps = Pick<HomeDeps, 'self' | 'clock' | 'newToken'> & { readonly table: JobTable };
+type Deps = Pick<HomeDeps, 'settings' | 'self' | 'clock' | 'newToken'> & { readonly table: JobTable };
 
 /** A user's request to run a program. */
 export interface StartRequest {
   readonly deputy: Deputy;
   /** Home adds the network: the job gets its own address unless `hostNetwork` is set. */
-  readonly spec: Omit<JobSpec, 'network' | 'stays'>;
+  readonly spec: Omit<JobSpec, 'orphanMs' | 'network' | 'stays'>;
   /** The mounts that the job uses and that are not served, each with the reason. */
   readonly used: readonly UnfollowedMount[];
   readonly hostNetwork: boolean;
@@ -45,7 +45,7 @@ export interface StartRequest {
 
 /** Returns a job that has no host yet. @param address allocates an IP address for it, unless it gets the lane's */
 export function newJob(
-  { table, newToken, clock, self }: Deps,
+  { table, newToken, clock, self, settings }: Deps,
   { deputy, spec: requested, used, hostNetwork, options, isCapture, usedMs = 0, usage = NO_USAGE }: StartRequest,
   address: () => string,
   lane?: Pick<Lane, 'id' | 'address'>,
@@ -55,6 +55,7 @@ export function newJob(
   const spec: JobSpec = {
     ...requested,
     network,
+    orphanMs: Math.max(settings().orphanTtlMs, options.lostTtlMs),
     stays: staysHome(pinned, options.where),
   };
   let id = lane?.id ?? newToken().slice(0, 8);

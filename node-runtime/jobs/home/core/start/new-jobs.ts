@@ -10,7 +10,9 @@ import { newJob, type StartRequest } from './new-job.ts';
 
 const RETRY_DELAY_MS = 200;
 
-type Deps = Uses<'self' | 'clock' | 'members' | 'newToken' | 'number' | 'table' | 'hooks' | 'staleCopies' | 'lanes'>;
+type Deps = Uses<
+  'self' | 'clock' | 'members' | 'newToken' | 'number' | 'table' | 'hooks' | 'staleCopies' | 'lanes' | 'settings'
+>;
 
 export class NewJobs {
   readonly #home: Deps;

@@ -166,6 +166,7 @@ test('a job that cannot be saved runs on, and the list and one event say why', a
   t.is(endOf(job), undefined);
   t.regex(room.home.checkpoints.list(1000)[0]?.problem ?? '', /cannot have checkpoints: io_uring/);
   t.is(room.events.filter((event) => event.startsWith('job.unsaved')).length, 1);
+  t.regex(room.deputies.warnings.join('\n'), /^the job got no new checkpoint: .*$/);
 });
 
 test('--checkpoint is refused for a job that can never leave home', async (t) => {
