@@ -30,6 +30,12 @@ static int add_range(int fd, uint64_t start, uint64_t end, uint64_t *sum)
 	return 0;
 }
 
+int digest_whole(int fd, uint64_t size, uint64_t *sum)
+{
+	*sum = FNV_BASIS;
+	return add_range(fd, 0, size, sum);
+}
+
 static int add_contents(int fd, uint64_t size, uint64_t limit, uint64_t *sum)
 {
 	uint64_t gaps = limit / PIECE_BYTES - 1;

@@ -2,6 +2,8 @@
 #ifndef SHIM_DIGEST_H
 #define SHIM_DIGEST_H
 
+#include <stdint.h>
+
 #include "../spec.h"
 
 /*
@@ -10,5 +12,8 @@
  * byte.
  */
 int digest_files(struct spec *spec, char **args);
+
+/* Computes the same checksum of the first `size` bytes, without sampling. Returns -1 if they cannot be read. */
+int digest_whole(int fd, uint64_t size, uint64_t *sum);
 
 #endif

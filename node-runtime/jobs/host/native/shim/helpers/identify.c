@@ -7,7 +7,6 @@
 #include <sys/stat.h>
 #include <sys/vfs.h>
 
-#include "file-state.h"
 #include "../init/program.h"
 
 enum { FAT_MAGIC = 0x4d44, EXFAT_MAGIC = 0x2011bab0 };
@@ -20,19 +19,26 @@ static int keeps_inodes(const char *path)
 }
 
 /* The identity includes the birth time, because a new file often gets the inode of one that was just deleted. */
+void identity_of(const char *path, const struct file_state *state, char identity[IDENTITY_BYTES])
+{
+	unsigned long long inode = keeps_inodes(path) ? state->inode : 0;
+	struct file_time born = (state->mask & BIRTH_TIME) != 0 ? state->born : (struct file_time){ 0 };
+	snprintf(identity, IDENTITY_BYTES, "%llu:%lld.%09u", inode, (long long)born.seconds, born.nanoseconds);
+}
+
 static void identify(const char *path)
 {
 	struct file_state state;
-	if (read_file_state(AT_FDCWD, path, 0, TYPE_MODE_INODE_SIZE | MODIFICATION_TIME | BIRTH_TIME, &state) < 0) {
+	if (read_file_state(AT_FDCWD, path, 0, IDENTIFY_MASK, &state) < 0) {
 		puts("missing");
 	} else if (!S_ISREG(state.mode)) {
 		puts("other");
 	} else {
-		unsigned long long inode = state.inode;
-		struct file_time born = (state.mask & BIRTH_TIME) != 0 ? state.born : (struct file_time){ 0 };
-		printf("file %llu %llu:%lld.%09u %llu %lld.%09u\n", inode, keeps_inodes(path) ? inode : 0,
-		       (long long)born.seconds, born.nanoseconds, (unsigned long long)state.size,
-		       (long long)state.modified.seconds, state.modified.nanoseconds);
+		char identity[IDENTITY_BYTES];
+		identity_of(path, &state, identity);
+		printf("file %llu %s %llu %lld.%09u %d\n", (unsigned long long)state.inode, identity,
+		       (unsigned long long)state.size, (long long)state.modified.seconds, state.modified.nanoseconds,
+		       state.mode & ~S_IFMT);
 	}
 }
 
