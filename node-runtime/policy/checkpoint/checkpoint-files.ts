@@ -110,9 +110,12 @@ export class CheckpointFiles implements CheckpointStore {
 
   amend: CheckpointStore['amend'] = ({ id, token }, facts) =>
     this.#changes.run(id, async () => {
-      const manifest = this.#stored.get(id)?.manifest;
-      if (manifest?.checkpoint.token !== token) return;
-      await this.#replace({ ...manifest, checkpoint: { ...manifest.checkpoint, ...facts } }, []);
+      const snapshots = this.#snapshots(id);
+      const isMeant = ({ checkpoint }: Snapshot) => checkpoint.token === token;
+      const [newest, previous] = snapshots.map((each) =>
+        isMeant(each) ? { ...each, checkpoint: { ...each.checkpoint, ...facts } } : each,
+      );
+      if (newest !== undefined && snapshots.some(isMeant)) await this.#replace({ ...newest, previous }, []);
     });
 
   drop({ id, token }: CheckpointKey): Promise<void> {

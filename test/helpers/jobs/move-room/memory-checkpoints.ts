@@ -46,6 +46,7 @@ export class MemoryCheckpoints {
         amend: async ({ id, token }, facts) => {
           const [newest, previous] = this.of(id);
           if (newest?.token === token) this.#set(id, { ...newest, ...facts }, previous);
+          if (previous?.token === token) this.#set(id, newest, { ...previous, ...facts });
         },
         drop: async (key) => this.#drop(key, alive),
         send: async ({ id, token }, ref, to) => {

@@ -231,3 +231,12 @@ test('on a real disk only the owner of the directory can reach the files, and th
   t.is(statSync(directory).mode & 0o777, 0o700);
   t.is(await storeOn(realDisk(directory)).restore(), 'a aaa');
 });
+
+test('the record of the previous checkpoint can be amended, and the next agent reads that', async (t) => {
+  const disk = new MemoryDisk();
+  const store = storeOn(disk);
+  for (const letter of ['a', 'b']) await store.save(letter, [page(0, letter)]);
+  const copies = { '/f.part': ['7:1'] };
+  await store.files.amend(keyOf('a'), { copies });
+  t.like(storeOn(disk).files.get(ID), { checkpoint: { copies: undefined }, previous: { checkpoint: { copies } } });
+});
