@@ -61,6 +61,8 @@ export const decodeReservation = object({
   usesMfs: optional(boolean),
   /** The copy only tests a checkpoint. It cannot change the job's files, and the host refuses to let it run. */
   isTrial: optional(boolean),
+  /** The outputs that the job may rename during the trial, and that a resume would recreate. */
+  standIns: optional(list(object({ path: bytes(4096), mode: integer(0, 0o7777) }))),
   /** The job is a command of `plumpos sh`, which is expected to wait for its home's files a good part of the time. */
   isShell: optional(boolean),
   /** ID under which this host's balancer has reserved capacity for the job. Missing if the balancer was not asked. */
@@ -108,6 +110,10 @@ const decodeHeldFile = object({
   isCode: boolean,
   /** No task has it open for writing, or can write it through a mapping. */
   isReadOnly: optional(boolean),
+  /** No task has it open for reading, or has mapped it. */
+  isWriteOnly: optional(boolean),
+  /** A task has it open with O_APPEND. */
+  appends: optional(boolean),
 });
 export type HeldFile = Decoded<typeof decodeHeldFile>;
 

@@ -1,4 +1,5 @@
 // Lists the files of home that a job's stopped tasks have open or mapped.
+import { constants } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { isHomeFile } from '../../job/core/home-mounts.ts';
 import { parseMappings } from '../../../system/linux/process/mappings.ts';
@@ -13,7 +14,9 @@ import { isScript } from '../../../common/guesses/file-names.ts';
 type Task = Pick<TaskStatus, 'hostPid' | 'name'>;
 type Spec = Pick<JobSpec, 'mounts' | 'files'>;
 /** `link` leads to the file itself, whatever has its name now. */
-type LinkedFile = HeldFile & { readonly link: string; readonly isReadOnly: boolean };
+type LinkedFile = HeldFile & { readonly link: string } & Readonly<
+    Record<'isReadOnly' | 'isWriteOnly' | 'appends', boolean>
+  >;
 
 /** CRIU saves the contents of deleted files. */
 const UNNAMED = / \(deleted\)$/;
@@ -43,8 +46,8 @@ async function identifyHeldFiles(tasks: readonly Task[], spec: Spec): Promise<He
   return await Promise.all(files);
 }
 
-function heldFile({ path: name, isCode, isReadOnly }: LinkedFile, inode: string | undefined): HeldFile {
-  return { path: name, isCode, isReadOnly, ...(inode !== undefined && { inode }) };
+function heldFile({ link: _link, inode: _inode, ...file }: LinkedFile, inode: string | undefined): HeldFile {
+  return { ...file, ...(inode !== undefined && { inode }) };
 }
 
 function linkedFiles(tasks: readonly Task[], spec: Spec): LinkedFile[] {
@@ -54,7 +57,9 @@ function linkedFiles(tasks: readonly Task[], spec: Spec): LinkedFile[] {
     for (const file of [...mappedFiles(task), ...openFiles(task, isNamed)]) {
       const isCode = file.isCode || files.get(file.path)?.isCode === true;
       const isReadOnly = file.isReadOnly && files.get(file.path)?.isReadOnly !== false;
-      if (isNamed(file.path)) files.set(file.path, { ...file, isCode, isReadOnly });
+      const isWriteOnly = file.isWriteOnly && files.get(file.path)?.isWriteOnly !== false;
+      const appends = file.appends || files.get(file.path)?.appends === true;
+      if (isNamed(file.path)) files.set(file.path, { ...file, isCode, isReadOnly, isWriteOnly, appends });
     }
   return [...files.values()];
 }
@@ -69,6 +74,8 @@ function mappedFiles({ hostPid }: Task): LinkedFile[] {
       inode: inodeOf(mapping),
       isCode: mapping.permissions.endsWith('p'),
       isReadOnly: !isSharedWritable(mapping),
+      isWriteOnly: false,
+      appends: false,
       link: `/proc/${hostPid}/${linkOf(mapping)}`,
     }));
 }
@@ -78,12 +85,15 @@ function openFiles(task: Task, isNamed: (name: string) => boolean): LinkedFile[]
   return descriptors.map(({ fd, target }) => {
     const info = readText(`/proc/${task.hostPid}/fdinfo/${fd}`);
     const [flags = '0', inode] = [/^flags:\s+(\d+)/m.exec(info)?.[1], /^ino:\s+(\d+)/m.exec(info)?.[1]];
-    const isReadOnly = (Number.parseInt(flags, 8) & ACCESS_MODE) === 0;
+    const bits = Number.parseInt(flags, 8);
+    const isReadOnly = (bits & ACCESS_MODE) === 0;
     const link = `/proc/${task.hostPid}/fd/${fd}`;
     return {
       path: target,
       link,
       isReadOnly,
+      isWriteOnly: (bits & ACCESS_MODE) === constants.O_WRONLY,
+      appends: (bits & constants.O_APPEND) !== 0,
       isCode: isReadOnly && isScript(task.name, fd, target),
       ...(inode !== undefined && { inode }),
     };

@@ -188,7 +188,7 @@ export function freeImagesSoon(guest: Guest): void {
 function records(guest: Guest, spec: JobSpec): ShimRecord[] {
   const { paths, names, ref } = guest;
   const mounts = guest.isTrial
-    ? trialMounts(spec, paths, ref, trialPaths(paths.images))
+    ? trialMounts(spec, paths, ref, trialPaths(paths.images), guest.record.want.standIns)
     : restoreMounts(spec, paths, ref);
   return [
     ['cgroup', guest.cgroup.directory],

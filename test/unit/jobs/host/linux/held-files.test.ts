@@ -32,3 +32,18 @@ test('the target notices a replaced file, at whichever moment of the listing it 
     if (!isReplaced) break;
   }
 });
+
+test('a file is write-only if all its descriptors are, and is appended to if one of them appends', async (t) => {
+  using scratch = mkdtempDisposableSync(`${realpathSync(tmpdir())}/held-`);
+  for (const [modes, isWriteOnly, appends] of [
+    [['w'], true, false],
+    [['a', 'w'], true, true],
+    [['r', 'w'], false, false],
+    [['w+'], false, false],
+  ] as const) {
+    const fds = modes.map((mode) => openSync(`${scratch.path}/held`, mode));
+    const { files } = await listHeld([{ name: 'node', hostPid: process.pid }], { mounts: [{ path: scratch.path }] });
+    for (const fd of fds) closeSync(fd);
+    t.like(files, [{ isWriteOnly, appends }], modes.join());
+  }
+});

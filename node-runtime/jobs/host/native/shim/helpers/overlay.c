@@ -21,6 +21,7 @@
 #define LAYERS "/tmp"
 #define UPPER LAYERS "/upper"
 #define WORK LAYERS "/work"
+#define ATTRIBUTES_MARK "/./"
 
 /* CRIU looks for the build ID of a program in this part of it. */
 enum { ELF_HEAD_BYTES = 1 << 20, PATH_BYTES = 32, OPTIONS_BYTES = 128 };
@@ -73,6 +74,17 @@ static int make_stand_in(int lower, int directory, const char *name)
 	return has_failed ? -1 : copy_attributes(directory, name, &state);
 }
 
+/* Stands in for a file that a resume would recreate. `attributes` is MODE:UID:GID. */
+static int make_missing(int directory, const char *name, const char *attributes)
+{
+	struct stat state = { 0 };
+	if (sscanf(attributes, "%u:%u:%u", &state.st_mode, &state.st_uid, &state.st_gid) != 3)
+		return 0;
+	if (mknodat(directory, name, S_IFREG, 0) < 0)
+		return errno == EEXIST ? 0 : -1;
+	return copy_attributes(directory, name, &state);
+}
+
 /* Replaces the descriptor of a directory with that of its entry, or with -1. */
 static void descend(int *fd, const char *name)
 {
@@ -85,9 +97,14 @@ static void descend(int *fd, const char *name)
 static int prepare_path(int top, char *path)
 {
 	int lower = dup(top), upper = open(UPPER, O_PATH | O_CLOEXEC), result = 0;
+	char *attributes = strstr(path, ATTRIBUTES_MARK);
+	if (attributes != NULL)
+		*attributes = 0;
 	for (char *next; path != NULL && upper >= 0 && result == 0; path = next) {
 		next = cut_at(path, '/');
 		descend(&lower, path);
+		if (lower < 0 && next == NULL && attributes != NULL)
+			result = make_missing(upper, path, attributes + strlen(ATTRIBUTES_MARK));
 		if (lower < 0)
 			break;
 		result = make_stand_in(lower, upper, path);

@@ -4,7 +4,8 @@
 
 /*
  * Mounts an overlay on the directory that `lower` refers to, or a stand-in on the file. `paths` lists what CRIU is
- * expected to change below it. They are relative, and separated by two slashes. Returns -1 with errno.
+ * expected to change below it. They are relative, and separated by two slashes. A path that ends in
+ * `/./MODE:UID:GID` gets a stand-in with those attributes if the file is missing. Returns -1 with errno.
  */
 int overlay_cover(int lower, char *paths);
 
