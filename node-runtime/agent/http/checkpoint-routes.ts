@@ -19,7 +19,7 @@ export const CHECKPOINT_ROUTES: readonly Route[] = [
   {
     method: 'GET',
     path: '/v1/checkpoints',
-    run: (api, { uid }) => ({ json: api.jobs.checkpoints().list(requireUid(uid)) }),
+    run: async (api, { uid }) => ({ json: await api.jobs.checkpoints().checkedList(requireUid(uid)) }),
   },
   {
     method: 'POST',

@@ -16,6 +16,10 @@ export const decodeCheckpointView = object({
   argv: list(text({ max: 8 * 2 ** 20 }), 200_000),
   /** Why it cannot be read, or why the job's last attempt to save a newer one or its trial restore failed. */
   problem: optional(text({ max: 65_536 })),
+  /** Why a resume would be refused at present. */
+  unresumable: optional(text({ max: 65_536 })),
+  /** Its files could not be checked in time, so it is unknown whether it can be resumed. */
+  unchecked: optional(boolean),
 });
 export type CheckpointView = Decoded<typeof decodeCheckpointView>;
 

@@ -26,7 +26,11 @@ checkpoint (docs/limits.md).`,
   examples: ['plumpos checkpoint 4711 --stop', 'plumpos checkpoint --list', 'plumpos checkpoint --remove 5f3a09c2'],
   options: {
     stop: { type: 'flag', noEnvironment: true, help: 'end the job at the checkpoint' },
-    list: { type: 'flag', noEnvironment: true, help: "list your checkpoints; root sees all users'" },
+    list: {
+      type: 'flag',
+      noEnvironment: true,
+      help: "list your checkpoints, and say which cannot be resumed; root sees all users'",
+    },
     remove: { type: 'string', value: 'ID', noEnvironment: true, help: 'remove a checkpoint whose job has ended' },
     json: { type: 'flag', help: 'print the report or the list as JSON' },
   },
@@ -94,10 +98,15 @@ function listText(views: readonly CheckpointView[], now: number): string {
     String(pid ?? '-'),
     withoutControls(argv.join(' ')).slice(0, MAX_COMMAND_LENGTH),
   ]);
-  const problems = views.flatMap(({ id, pid, problem }) =>
-    problem === undefined
-      ? []
-      : `${id}: ${pid === undefined ? '' : 'the last attempt failed: '}${withoutControls(problem)}\n`,
-  );
+  const problems = views.flatMap((view) => problemsOf(view).map((text) => `${view.id}: ${withoutControls(text)}\n`));
   return tableText([['ID', 'UID', 'AGE', 'SIZE', 'PID', 'COMMAND'], ...rows]) + problems.join('');
+}
+
+function problemsOf({ pid, problem, unresumable, unchecked }: CheckpointView): string[] {
+  const texts: string[] = [];
+  if (problem !== undefined && problem !== unresumable)
+    texts.push(pid === undefined ? problem : `the last attempt failed: ${problem}`);
+  if (unresumable !== undefined) texts.push(`cannot be resumed: ${unresumable}`);
+  if (unchecked === true) texts.push('its files could not be checked');
+  return texts;
 }

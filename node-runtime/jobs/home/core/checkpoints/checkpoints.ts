@@ -23,6 +23,7 @@ import {
 } from './checkpoint-store.ts';
 import { recoveryOf } from './recovery.ts';
 import { relaunch, type RelaunchDeps } from './relaunch.ts';
+import { withVerdicts } from './resumable.ts';
 import { takeCheckpoint, type TakeDeps, type Taken } from './take-checkpoint.ts';
 import { type TrialReport, trialRestore } from './trial-restore.ts';
 import type { Uses } from '../home-parts.ts';
@@ -132,6 +133,11 @@ export class Checkpoints implements JobHook {
     const unsaved = live.filter((job) => this.#problems.has(job) && !this.#store.get(checkpointIdOf(job)));
     const empty = unsaved.map((job) => ({ id: checkpointIdOf(job), uid: job.spec.user.uid, bytes: 0, files: 0 }));
     return [...stored, ...empty].filter((entry) => uid === 0 || entry.uid === uid).map((entry) => this.#viewOf(entry));
+  }
+
+  /** Like {@link list}, and says which of them can no longer be resumed. */
+  checkedList(uid: number): Promise<CheckpointView[]> {
+    return withVerdicts(this.#home, this.list(uid));
   }
 
   /** @throws PlumpError PLUMP_REFUSED if there is none, PLUMP_DENIED if it belongs to another user */
