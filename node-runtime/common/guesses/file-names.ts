@@ -17,6 +17,8 @@ const FIRST_SHELL_FD = 10;
 /** The kernel names a task after its script, up to this length. */
 const MAX_TASK_NAME = 15;
 
+const UNFINISHED_NAME = /\.(?:part|partial|temp|new|incomplete|inprogress|writing)(?![a-z])|(?:^|[._-])tmp|~$/i;
+
 /**
  * Whether this entry of /dev/shm belongs to one of these processes, even if none has it open now. If a capture left it
  * behind, a worker would fail to open it later.
@@ -45,4 +47,17 @@ export function mayLookForHoles(file: string): boolean {
 export function isScript(taskName: string, fd: number, file: string): boolean {
   const isNamedAfterIt = path.basename(file).slice(0, MAX_TASK_NAME) === taskName;
   return isNamedAfterIt || SCRIPT_NAME.test(file) || (HIGH_FD_SHELL.test(taskName) && fd >= FIRST_SHELL_FD);
+}
+
+/**
+ * Whether a program will rename this output once it is whole. A resumed job does not repeat a rename by somebody else,
+ * so a copy of any other file would double a rotated log, or leave a result that the user has moved incomplete.
+ */
+export function isUnfinishedName(file: string): boolean {
+  return UNFINISHED_NAME.test(path.basename(file)) && !file.endsWith('.log');
+}
+
+/** Whether a file was moved or rotated rather than finished, as from `a.part` to `a.part.1`. The fault is the same. */
+export function isSetAside(before: string, after: string): boolean {
+  return path.basename(after).startsWith(path.basename(before));
 }

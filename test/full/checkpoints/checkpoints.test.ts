@@ -1,11 +1,11 @@
 // Jobs with checkpoints or retries outlive their hosts, and their output has each line once.
 import test from 'ava';
-import { checkpointSteps, RIGHT_OUTPUT } from '../../helpers/policy/checkpoint-steps.ts';
+import { checkpointSteps, RIGHT_FRAMES, RIGHT_OUTPUT } from '../../helpers/policy/checkpoint-steps.ts';
 import { labForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
 import { aliceRuns, giveAlice } from '../../helpers/jobs/migration-checks.ts';
 
 const lab = labForJobs();
-const { install, step, save, stored } = checkpointSteps(lab);
+const { install, step, frames, save, stored } = checkpointSteps(lab);
 const alice = (command: string) => aliceRuns(lab, command);
 
 test.serial('only its owner resumes a checkpoint, and only once', async (t) => {
@@ -40,6 +40,48 @@ test.serial(
     t.deepEqual((await alice('timeout 200 bash resume-inputs.sh')).split('\n'), expected);
   },
 );
+
+test.serial('a job that appends to an output and renames it resumes three times from one checkpoint', async (t) => {
+  await giveAlice(lab, 'frames.sh');
+  await frames('start append --on n1');
+  const { id } = await save();
+  for (const progress of ['rename', 'write', 'rename']) {
+    await frames(progress);
+    await frames('kill');
+    if (progress === 'rename') {
+      t.regex((await lab.as('head', 'alice', `plumpos resume ${id}`)).stderr, /may append to \S+f1.part again/);
+      await alice('rm frames/out/f1.part');
+    }
+    await frames(`resume ${id}`);
+  }
+  t.is(await frames('finish'), RIGHT_FRAMES);
+});
+
+test.serial('the list and a resume name a renamed output for as long as it is edited', async (t) => {
+  await frames('start write --home');
+  const { id } = await save();
+  await frames('rename');
+  await frames('kill');
+  await alice('printf A 1<>frames/out/f0');
+  const before = await frames('files');
+  t.regex(await alice('plumpos checkpoint --list'), new RegExp(`${id}: cannot be resumed: .*/f0, which was edited`));
+  t.regex(await alice(`plumpos resume ${id} 2>&1; echo $?`), /f0, which was edited.*\n125$/s);
+  t.is(await frames('files'), before);
+  await alice('printf a 1<>frames/out/f0');
+  t.notRegex(await alice('plumpos checkpoint --list'), new RegExp(`${id}:`));
+  await frames(`resume ${id}`);
+  t.is(await frames('finish'), RIGHT_FRAMES);
+});
+
+test.serial('a job that has renamed its output resumes by itself when its host is cut off', async (t) => {
+  await frames('start write --on n1,n2 --checkpoint 1h --lost-ttl 10s');
+  await save();
+  await frames('rename');
+  await lab.ok('cut', await step('field host ps'));
+  t.is(await frames('finish'), RIGHT_FRAMES);
+  await lab.ok('mend');
+  await lab.settle('head', ['head alive', 'n1 alive', 'n2 alive']);
+});
 
 test.serial('a job whose stdin was reset before its checkpoint fails after the resume', async (t) => {
   await giveAlice(lab, 'resume-reset.py');

@@ -1,7 +1,7 @@
 // A checkpoint is tested without any harm to its job, and one that is unusable costs neither the job nor the one before.
 import test from 'ava';
 import { failAt, faultyAgents, goOn, hasFailedAt, killAgent } from '../../helpers/lab/agents.ts';
-import { checkpointSteps } from '../../helpers/policy/checkpoint-steps.ts';
+import { checkpointSteps, RIGHT_FRAMES } from '../../helpers/policy/checkpoint-steps.ts';
 import { LabUnderTest, nativeOr } from '../../helpers/lab/lab.ts';
 import { testNothingLeftBehind, untilAllCanMigrate } from '../../helpers/lab/lab-fixtures.ts';
 import { aliceRuns, giveAlice } from '../../helpers/jobs/migration-checks.ts';
@@ -20,7 +20,7 @@ const startWithFiles = (place: string) =>
     `KINDS='files mapped_file deleted_file locks inotify unix_sockets pipes' timeout 200 bash trial.sh start ${place}`,
   );
 const stop = (options = '') => lab.as('head', 'alice', `plumpos checkpoint $(cat pid) --stop ${options}`);
-const { save, stored } = checkpointSteps(lab);
+const { frames, save, stored } = checkpointSteps(lab);
 const arm = (name: string, place: string, action: string) => failAt(lab, name, [{ place, action }]);
 const reached = (name: string, place: string) => lab.until(() => hasFailedAt(lab, name, place), Boolean, 120);
 
@@ -32,7 +32,7 @@ test.before(async () => {
   await lab.on('head', 'plumpos', 'ctl', 'stay');
   // The second trial is then on n1.
   await lab.on('n2', 'plumpos', 'ctl', 'block');
-  await giveAlice(lab, 'kinds.py', 'trial.sh');
+  await giveAlice(lab, 'kinds.py', 'trial.sh', 'frames.sh');
   // The user may pass through the directory above the job's, but not read it.
   await lab.on('head', 'sh', '-ec', `mkdir -p ${WORK}; chown alice: ${WORK}; chmod 711 ${WORK}/..`);
 });
@@ -85,6 +85,22 @@ test.serial('a job continues if CRIU cannot restore its checkpoint', async (t) =
   t.regex((await stopping).stderr, /not stopped, .* CRIU cannot restore the job: .*large has bad mode/);
   t.deepEqual(await stored(), []);
   t.is(await step('finish'), UNHARMED);
+});
+
+test.serial('a trial passes and changes no file if the job renames its output meanwhile', async (t) => {
+  await frames('start write --on n1');
+  await arm('head', 'home.prepare', 'hold');
+  const saving = save();
+  await reached('head', 'home.prepare');
+  await frames('rename');
+  await lab.until(() => alice('cat frames/out/f1.part'), Boolean);
+  const before = await frames('files');
+  await goOn(lab, 'head');
+  const { id, tested } = await saving;
+  t.deepEqual([tested, await frames('files')], [true, before]);
+  await frames('kill');
+  await frames(`resume ${id}`);
+  t.is(await frames('finish'), RIGHT_FRAMES);
 });
 
 test.serial('a stop that no member can test says so, and a resume falls back if it is damaged', async (t) => {

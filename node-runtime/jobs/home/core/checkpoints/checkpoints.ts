@@ -52,7 +52,7 @@ export class Checkpoints implements JobHook {
   readonly #home: Deps;
   readonly #moves: Moves;
   readonly #saves = transferLimit();
-  readonly #restores = transferLimit();
+  readonly #restores = { transfers: transferLimit(), copies: new KeyedSerialQueue() };
   readonly #trials = transferLimit();
   /** A job's next checkpoint waits for the trial of its last one. */
   readonly #turns = new KeyedSerialQueue();

@@ -36,8 +36,8 @@ export async function trialRestore(
   job: Job,
   checkpoint: Checkpoint,
 ): Promise<TrialReport | { readonly failure: string }> {
-  // A checkpoint with an edited input is worth keeping, because its user can still choose to resume it.
-  const change = home.files && (await changedFile(home.files, checkpoint, { acceptsEdits: true }));
+  // A checkpoint with an edited input or a begun output is worth keeping, because its user can still resume it.
+  const change = home.files && (await changedFile(home.files, checkpoint, { acceptsEdits: true, acceptsBegun: true }));
   if (change !== undefined && !hasEnded(job)) return { failure: `the new checkpoint cannot be resumed: ${change}` };
   const { members, reasons } = await membersFor(home, job, checkpoint);
   const failures: string[] = [];
@@ -66,6 +66,10 @@ async function membersFor(home: TrialDeps, job: Job, checkpoint: Checkpoint) {
   };
 }
 
+function standInsOf({ files = [] }: Checkpoint): { path: string; mode: number }[] {
+  return files.flatMap(({ path, mode, unfinished }) => (unfinished?.sum && mode !== undefined ? { path, mode } : []));
+}
+
 /** Returns undefined if the member has restored the checkpoint. */
 async function trialOn(
   home: TrialDeps,
@@ -79,7 +83,8 @@ async function trialOn(
     await home.staleCopies.untilUserCleared(job, member);
     const { generation, token } = await home.life.beginTrial(job, member);
     const [host, ref] = [home.host(member), refOf(home.self, job, generation)];
-    await step(() => host.reserve(ref, { ...reservationFor(home, job, checkpoint, token), isTrial: true }));
+    const trial = { isTrial: true, standIns: standInsOf(checkpoint) };
+    await step(() => host.reserve(ref, { ...reservationFor(home, job, checkpoint, token), ...trial }));
     const spec = await step(() => specFor(home, job, member, checkpoint.cpuFlags));
     await step(() => host.prepare(ref, spec));
     await step(async () => home.checkpoints?.send(checkpoint, ref, { overlay: member, generation, token }));
