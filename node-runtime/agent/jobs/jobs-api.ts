@@ -46,6 +46,7 @@ export interface JobsApiDeps {
 /** `wait` is a long poll. It answers after this time even if the job has not ended, and the client asks again. */
 const WAIT_TIMEOUT_MS = 20_000;
 const POLL_INTERVAL_MS = 200;
+const UNFENCED = 'it is queued until a lost try at the same job can no longer write';
 const AT_LIMIT = 'it waits for other jobs of this home to end (plumpos ctl set jobs)';
 
 /** Jobs are addressed by their deputy's PID. `uid` is the caller, who must be the job's owner or root. */
@@ -100,7 +101,9 @@ export class JobsApi {
     const queued = this.#queued(uid, pid);
     if (queued)
       return {
-        reasons: [queued.waitsFor === 'limit' ? AT_LIMIT : cpusAwaited(queued.request.spec.cores)],
+        reasons: [
+          { limit: AT_LIMIT, fence: UNFENCED, cpu: cpusAwaited(queued.request.spec.cores) }[queued.waitsFor ?? 'cpu'],
+        ],
         members: [],
       };
     return await this.#jobs().home.why(this.#find(uid, pid));

@@ -2,7 +2,7 @@
 import { is32Bit } from '../../common/model/cpu/architecture.ts';
 import { PlumpError } from '../../common/base/errors.ts';
 import type { HomeSettings } from './core/home-deps.ts';
-import { checkMask, maskOfNames } from './core/job-mask.ts';
+import { checkMask, maskOfBatch, maskOfNames } from './core/job-mask.ts';
 import { mountOf, touchedMounts } from '../job/core/home-mounts.ts';
 import type { Home } from './core/home.ts';
 import type { JobOptions } from '../job/core/job.ts';
@@ -27,6 +27,7 @@ import type { Outer } from './inner-jobs.ts';
 import { inheritedMask } from './core/start/outer-jobs.ts';
 import type { StartRequest } from './core/start/new-job.ts';
 import type { Say } from './run-server.ts';
+import { batchTaskIn, withoutBatchTask } from '../../common/model/job/batch-task.ts';
 
 export interface RunDeps {
   readonly home: Home;
@@ -69,6 +70,7 @@ export async function runProgram(
   for (const remark of remarksOn(request, followed, unfollowed)) say('note', remark);
   const { memoryBytes, nomig, cpuBaseline, sameCpu, hints, publish } = request;
   const lostTtlMs = request.lostTtlMs ?? deps.settings.lostTtlMs;
+  const env = withoutBatchTask(request.program.env);
   const cores = request.cores === undefined ? {} : { cores: request.cores };
   const options = { where, nomig, cpuBaseline, sameCpu, hints, memoryBytes, lostTtlMs, publish, ...request.recovery };
   return startAsAtHome(deps, request, { followed, unfollowed }, say, {
@@ -81,7 +83,8 @@ export async function runProgram(
       ...(deps.capture !== undefined && deps.capture.parent > 1 && { parent: deps.capture.parent }),
       hostName: request.hostName ?? deps.hostName,
       cwd,
-      ...namesFor(request),
+      env,
+      ...namesFor(env),
       mounts: mounts.slice(0, MAX_MOUNTS),
       limits: limitsOf(request),
       ...cores,
@@ -165,9 +168,16 @@ function architectureOf({ architecture, files }: RunRequest, say: Say): RunReque
 }
 
 /** The start time tells a batch from an earlier one with its PID. With the UID, no user can join another's batch. */
-function originOf({ user }: Caller, { batchPid, isShell }: RunRequest): Pick<JobOptions, 'batch' | 'isShell'> {
+function originOf(
+  { user }: Caller,
+  { batchPid, program, isShell }: RunRequest,
+): Pick<JobOptions, 'batch' | 'task' | 'isShell'> {
+  const task = batchTaskIn(program.env);
   const start = batchPid === undefined ? undefined : processState(batchPid)?.start;
-  return { ...(isShell && { isShell }), ...(start !== undefined && { batch: `${user.uid}-${batchPid}-${start}` }) };
+  return {
+    ...(isShell && { isShell }),
+    ...(start !== undefined && { batch: `${user.uid}-${batchPid}-${start}`, ...(task && { task }) }),
+  };
 }
 
 function inheritedFrom(outer: Outer | undefined): Pick<JobOptions, 'outer' | 'sameCpu'> {
@@ -194,7 +204,7 @@ function permittedScheduling(
 }
 
 /** Makes the job resolve host names as programs at home do, on whichever member it runs. */
-function namesFor({ program: { env } }: RunRequest): Partial<JobSpec> {
+function namesFor(env: readonly string[]): Partial<JobSpec> {
   const { ownResolver, search } = homeNames();
   if (!ownResolver) return {};
   const keepsEnv = search === undefined || env.some((entry) => entry.startsWith('LOCALDOMAIN='));
@@ -203,7 +213,7 @@ function namesFor({ program: { env } }: RunRequest): Partial<JobSpec> {
 
 /** @throws PlumpError PLUMP_USAGE if the mask allows no member */
 function maskFor({ members, outer }: RunDeps, where: RunRequest['where'], request: RunRequest) {
-  const own = maskOfNames(members, request);
+  const own = (request.batchPid === undefined ? maskOfNames : maskOfBatch)(members, request);
   const named = typeof where === 'object' ? members.filter(({ overlay }) => where.includes(overlay)) : members;
   checkMask(own, named);
   if (outer === undefined) return own;

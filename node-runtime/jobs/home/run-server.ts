@@ -20,6 +20,8 @@ import {
   type RunRequest,
 } from './wire/decode.ts';
 import { type Caller, callerOf } from './linux/caller.ts';
+import { NoMemberError } from '../../common/model/member/no-member.ts';
+import { batchTaskIn } from '../../common/model/job/batch-task.ts';
 
 export interface RunServerDeps {
   readonly socketPath: string;
@@ -138,16 +140,27 @@ async function serve(deps: RunServerDeps, socket: Socket, usage: Map<number, Usa
   socket.on('error', () => {});
   socket.on('close', () => gone.abort(DISCONNECTED));
   const say = (kind: string, text: string) => void socket.write(lineOf(kind, text));
+  let isOfBatch = false;
   try {
     const caller = callerOf(socket);
     const request = await readRequest(socket, chargeTo(caller.user.uid, socket, usage));
+    isOfBatch = 'run' in request && batchTaskIn(request.run.program.env) !== undefined;
     // After its request a deputy sends only a confirmation. End of file means that it has withdrawn the request.
     socket.on('end', () => socket.destroy()).resume();
     const confirm = () => (say('confirm', ''), once(socket, 'data', { signal: gone.signal }));
     socket.end(await perform(deps, caller, request, gone.signal, say, confirm));
   } catch (error) {
-    socket.end(lineOf('fail', `${FAILURE_STATUS} ${errorLine(error)}`));
+    // A batch may wait instead of failing, so it gets the reason and decides whether to print it.
+    const isPassing = isOfBatch && mayPass(error);
+    if (isPassing) say('trouble', errorLine(error));
+    socket.end(lineOf('fail', `${FAILURE_STATUS} ${isPassing ? '' : errorLine(error)}`));
   }
+}
+
+function mayPass(error: unknown): boolean {
+  return (
+    error instanceof NoMemberError || (error instanceof PlumpError && ['PLUMP_BUSY', 'PLUMP_DISK'].includes(error.code))
+  );
 }
 
 function lineOf(kind: string, text: string): string {

@@ -68,7 +68,7 @@ const decodeJob: Decoder<JobView> = object({
   id: text(),
   uid: integer(),
   state: choice('queued', 'starting', 'running', 'stopped', 'moving', 'lost', 'ended'),
-  waitsFor: optional(choice('cpu', 'limit')),
+  waitsFor: optional(choice('cpu', 'limit', 'fence')),
   cores: optional(decodeCores),
   host: text(),
   atHome: boolean,

@@ -39,8 +39,8 @@ export interface JobView extends Partial<JobOutcome> {
   readonly id: string;
   readonly uid: number;
   readonly state: JobState;
-  /** What a queued job waits for: a free CPU, or its turn under `plumpos ctl set jobs`. */
-  readonly waitsFor?: 'cpu' | 'limit';
+  /** What a queued job waits for: a free CPU, its turn under `plumpos ctl set jobs`, or the fencing of a lost try. */
+  readonly waitsFor?: 'cpu' | 'limit' | 'fence';
   /** The CPUs that it reserves with `--cores`. `all` becomes a number when the job starts. */
   readonly cores?: number | 'all';
   /** Name of the member it is on. */

@@ -2,6 +2,7 @@
 import { messageOf } from '../../../common/base/errors.ts';
 import type { Job } from '../../job/core/job.ts';
 import { Access } from './hosts/access.ts';
+import { FailingHosts } from './batch/failing-hosts.ts';
 import { Ending } from './end.ts';
 import type { HomeDeps } from './home-deps.ts';
 import type { JobHook } from './hooks.ts';
@@ -51,5 +52,7 @@ export function createHomeParts(given: HomeDeps, recovered: readonly Job[], hook
   const staleCopies = new StaleCopies({ ...base, life, records });
   const ending = new Ending({ ...base, life, staleCopies });
   const notices = new Notices(base);
-  return { ...base, life, records, staleCopies, ending, networks, notices, limitNotices: new LimitNotices(base) };
+  const limitNotices = new LimitNotices(base);
+  const failingHosts = new FailingHosts(base);
+  return { ...base, life, records, staleCopies, ending, networks, notices, limitNotices, failingHosts };
 }

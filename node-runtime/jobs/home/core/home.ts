@@ -83,6 +83,7 @@ export class Home implements Disposable {
     hooks.push(
       parts.records,
       this.#estimates,
+      parts.failingHosts,
       parts.access,
       parts.lanes,
       new HostWatch(parts),
@@ -136,7 +137,8 @@ export class Home implements Disposable {
     const known = this.#parts.table.byDeputy(deputy.pid, deputy.start);
     if (known !== undefined) return await this.#launcher.answerFor(known);
     const withdrawn = AbortSignal.any([request.withdrawn, this.#closing.signal]);
-    using queued = this.#queue.add({ ...this.#estimates.withEarlierTry(request), withdrawn });
+    const retry = this.#parts.failingHosts.withEarlierTries(this.#estimates.withEarlierTry(request));
+    using queued = this.#queue.add({ ...retry, withdrawn });
     const { job, slot } = await this.#queue
       .enter(queued, (admitted, granted) => this.#newJobs.create(admitted, granted))
       .catch((error: unknown) => {
@@ -182,7 +184,11 @@ export class Home implements Disposable {
 
   /** Returns what the deputy of a job that has just started should print. */
   startNotices(job: Job): readonly string[] {
-    return [...this.#parts.limitNotices.take(job), ...this.#estimates.notices(job)];
+    return [
+      ...this.#parts.limitNotices.take(job),
+      ...this.#estimates.notices(job),
+      ...this.#parts.failingHosts.takeNotices(job),
+    ];
   }
 
   jobs(): readonly Job[] {

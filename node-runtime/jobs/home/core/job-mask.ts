@@ -1,8 +1,9 @@
 // Builds, checks and prints a job's mask: the set of members that `--only` and `--not` allow.
-import { PlumpError } from '../../../common/base/errors.ts';
+import type { PlumpError } from '../../../common/base/errors.ts';
 import { type JobMask, NO_MASK } from '../../../common/model/job/job-mask.ts';
 import { type NodeView, isLiving } from '../../../common/model/member/member.ts';
-import { findNode, numberText } from '../../../common/model/member/find-node.ts';
+import { findNode, nodesCalled, numberText } from '../../../common/model/member/find-node.ts';
+import { NoMemberError } from '../../../common/model/member/no-member.ts';
 
 type Numbered = Pick<NodeView, 'number' | 'name' | 'state'>;
 
@@ -31,6 +32,19 @@ export function maskOfNames(members: readonly NodeView[], { only, not }: Names):
   return mask;
 }
 
+/**
+ * Like {@link maskOfNames} for a batch, which has checked the names at its start. A member that is unknown now is off,
+ * and must not stop the work on the others.
+ */
+export function maskOfBatch(members: readonly NodeView[], names: Names): JobMask {
+  const numbersOf = (name: string) => nodesCalled(members, name).map(({ number }) => number);
+  // An excluded member may return while the job runs, and its number is unknown, so the mask lists the others.
+  const lacksExcluded = names.not?.some((name) => numbersOf(name).length === 0) === true;
+  const only = names.only?.flatMap(numbersOf) ?? (lacksExcluded ? members.map(({ number }) => number) : undefined);
+  const mask = maskOf(only, names.not?.flatMap(numbersOf));
+  return mask.nodes.length === 0 ? maskOfNames(members, names) : mask;
+}
+
 /** The values of `--only` and `--not`. */
 interface Names {
   readonly only?: readonly string[] | undefined;
@@ -45,7 +59,7 @@ export function checkMask(mask: JobMask, members: readonly Numbered[], origin?: 
 }
 
 function noMemberAllowed(options: string): PlumpError {
-  return new PlumpError('PLUMP_USAGE', `${options} leaves no member that the job may be on`, {
+  return new NoMemberError('PLUMP_USAGE', `${options} leaves no member that the job may be on`, {
     hint: "'plumpos nodes' lists the members",
   });
 }

@@ -35,7 +35,9 @@ export function recordAfterReboot(job: Job, time: number): EndedJob {
 function causeOf(job: Job): EndCause {
   const { status, text } = endOf(job) ?? { status: undefined, text: '' };
   if (job.usage?.killedBy === 'memory') return 'memory';
-  if (job.usage?.hosts.length === 0) return 'unstarted';
+  // A host that was lost during the start may have run the program.
+  const isInDoubt = job.generation > 0 && status === FAILURE_STATUS;
+  if (job.usage?.hosts.length === 0 && !isInDoubt) return 'unstarted';
   if (text !== '' && status === STOPPED_STATUS) return 'saved';
   if (statusOf(job) === undefined || (text !== '' && status === FAILURE_STATUS)) return 'lost';
   return job.usage?.killedBy ?? (text === '' ? 'exit' : 'signal');

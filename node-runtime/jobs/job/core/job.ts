@@ -10,6 +10,7 @@ import { endOf, type JobState, type Move } from './job-state.ts';
 import type { JobUsage } from './job-usage.ts';
 import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 import type { Obstacle } from '../../../common/model/obstacles/obstacle.ts';
+import type { BatchTask } from '../../../common/model/job/batch-task.ts';
 
 /** The exit status of `plumpos run` when PlumpOS itself fails or loses the job, as in env(1) and timeout(1). */
 export const FAILURE_STATUS = 125;
@@ -55,6 +56,9 @@ export interface JobOptions extends ProgramNeeds {
   readonly isShell?: boolean;
   /** Identifies the `plumpos batch` to which the job belongs. */
   readonly batch?: string;
+  readonly task?: BatchTask;
+  /** The names of the members on which the batch's earlier tries at this job have failed or were lost. */
+  readonly failedOn?: readonly string[];
   /** For a job that another one has started: the id of that job, and the PID that the deputy has inside it. */
   readonly outer?: { readonly id: string; readonly pid: number };
   /** The kernel has killed the batch's previous try at this job for memory: its peak, and the size of its host. */

@@ -13,7 +13,7 @@ import type { Mover } from './mover.ts';
 import { traitsOf } from '../job-traits.ts';
 
 export type OffloadDeps = Uses<
-  'self' | 'clock' | 'host' | 'stop' | 'event' | 'members' | 'settings' | 'balance' | 'liveness'
+  'self' | 'clock' | 'host' | 'stop' | 'event' | 'members' | 'settings' | 'balance' | 'liveness' | 'failingHosts'
 >;
 
 /** The reason why home forbids this automatic migration, or undefined if it allows it. */
@@ -30,6 +30,8 @@ export function objection(home: OffloadDeps, job: Job, { to, why }: OffloadReque
   if (tooFew !== undefined) return tooFew.text;
   // stay and lstay apply only to optional migrations. A guest that stayed on a leaving host would be killed.
   if (why === 'leave') return undefined;
+  if (!isUrgentReason(why) && home.failingHosts.endangers(job, to))
+    return `jobs of its batch have failed on ${home.liveness.name(to)}`;
   if (stay) return 'its home has disabled automatic migration (stay)';
   return stayHome && to !== home.self ? 'its home keeps its jobs (lstay)' : undefined;
 }

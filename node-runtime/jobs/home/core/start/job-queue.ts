@@ -1,4 +1,5 @@
 // Holds start requests until the limit on this home's jobs admits them, and then until a CPU is free somewhere.
+import { pollUntil } from '../../../../common/base/poll-until.ts';
 import { isServed } from '../../../job/core/home-mounts.ts';
 import type { HomeMount } from '../../../../common/model/job/job-spec.ts';
 import type { Job } from '../../../job/core/job.ts';
@@ -13,7 +14,11 @@ import { slotNeedOf } from './slot-need.ts';
 import { StrandedJobs } from './stranded-jobs.ts';
 import type { Ended, JobHook } from '../hooks.ts';
 
-type Deps = Uses<'self' | 'clock' | 'kernel' | 'members' | 'settings' | 'balance' | 'table'>;
+type Deps = Uses<
+  'self' | 'clock' | 'kernel' | 'members' | 'settings' | 'balance' | 'table' | 'staleCopies' | 'failingHosts'
+>;
+
+const FENCE_POLL_MS = 500;
 
 /** A start request that has no job in the table yet. */
 export interface Queued {
@@ -21,7 +26,7 @@ export interface Queued {
   /** When it was queued, on the wall clock. */
   readonly since: number;
   /** `limit` is `plumpos ctl set jobs`. Undefined if the job is about to start. */
-  waitsFor: 'limit' | 'cpu' | undefined;
+  waitsFor: 'limit' | 'cpu' | 'fence' | undefined;
   job: Job | undefined;
 }
 
@@ -79,6 +84,11 @@ export class JobQueue implements JobHook {
       request.onWait?.();
     };
     const onQueued = (ahead: number) => (request.onQueued(ahead), waitFor('limit'));
+    if (this.#hasUnfencedTry(request)) {
+      waitFor('fence');
+      const polling = { clock: this.#home.clock, intervalMs: FENCE_POLL_MS, signal: request.withdrawn };
+      await pollUntil(() => !this.#hasUnfencedTry(request), polling);
+    }
     await this.#admitted.enter(request.withdrawn, onQueued, user);
     let slot: CpuSlot | undefined;
     try {
@@ -86,7 +96,7 @@ export class JobQueue implements JobHook {
       const need = stated && this.#estimates.applyTo(stated, request.options);
       const turn = { user, userJobs: () => this.#admitted.slotsOf(user), onWait: () => waitFor('cpu') };
       // A copy would lose the need's getters.
-      slot = need && (await this.#awaitSlot(Object.assign(need, turn), request.withdrawn));
+      slot = need && (await this.#awaitSlot(Object.assign(need, turn), request));
       const spec = entry.waitsFor === undefined ? request.spec : await this.#withCurrentMounts(request);
       if (request.confirm !== undefined) await request.confirm();
       entry.waitsFor = undefined;
@@ -122,8 +132,35 @@ export class JobQueue implements JobHook {
     this.#stranded.check();
   }
 
-  #awaitSlot(need: SlotNeed & SlotRequest, withdrawn: AbortSignal): Promise<CpuSlot | undefined> {
-    return this.#stranded.watch(need, withdrawn, async (signal) => await this.#home.balance?.awaitSlot(need, signal));
+  /** A job's end does not fence its copy on a silent host while that has another job of the user. */
+  #hasUnfencedTry({ options: { task }, spec }: StartRequest): boolean {
+    const { table, staleCopies } = this.#home;
+    if (task === undefined) return false;
+    const tries = table
+      .all()
+      .filter((job) => job.options.task?.key === task.key && job.spec.user.uid === spec.user.uid);
+    return tries.some((job) => job.staleCopies.some((copy) => staleCopies.mayStillWrite(job, copy)));
+  }
+
+  async #awaitSlot(need: SlotNeed & SlotRequest, { options, withdrawn }: StartRequest): Promise<CpuSlot | undefined> {
+    const { balance, failingHosts, members } = this.#home;
+    const { mayBeOn } = need;
+    const usable = () => members().filter((member) => need.couldTake(member) && mayBeOn(member));
+    need.mayBeOn = (member) => mayBeOn(member) && !failingHosts.avoids(options, member.overlay, usable);
+    for (;;) {
+      const slot = await this.#stranded.watch(
+        need,
+        withdrawn,
+        async (signal) => await balance?.awaitSlot(need, signal),
+      );
+      if (slot === undefined) return undefined;
+      // A failing host grants all of its CPUs when its trial is due, and only the first job may go there.
+      if (!failingHosts.avoids(options, slot.member, usable)) {
+        failingHosts.placed(options, slot.member);
+        return slot;
+      }
+      slot.release();
+    }
   }
 
   /** Drops mounts that disappeared while the job was queued, such as a USB stick whose mount point was removed. */

@@ -29,7 +29,9 @@ export interface OfferSource {
   offers(job: Job, refusals: string[]): Promise<readonly Offer[]>;
 }
 
-export type OfferDeps = Uses<'self' | 'clock' | 'stop' | 'random' | 'members' | 'places' | 'settings' | 'balance'>;
+export type OfferDeps = Uses<
+  'self' | 'clock' | 'stop' | 'random' | 'members' | 'places' | 'settings' | 'balance' | 'failingHosts'
+>;
 
 /** The memory that is reserved for a new job. */
 export function bytesOf({ options }: Pick<Job, 'options'>): number {
@@ -63,8 +65,12 @@ export function byBalancer(home: OfferDeps, polled: OfferSource = byPolledLoad(h
   return {
     async offers(job, refusals) {
       const offered = await polled.offers(job, refusals);
-      const suitable = largeEnough(home, job, offered);
-      const all = [...new Set([...suitable, ...offered])];
+      const large = largeEnough(home, job, offered);
+      const usable = () => large.map(({ candidate }) => candidate);
+      const suitable = large.filter(
+        ({ candidate }) => !home.failingHosts.avoids(job.options, candidate.overlay, usable),
+      );
+      const all = [...new Set([...suitable, ...large, ...offered])];
       const bytes = Math.max(bytesOf(job), job.expected?.memoryBytes ?? 0);
       const found = suitable.length < 2 ? undefined : await home.balance?.place(job, bytes);
       const chosen = suitable.find(({ candidate }) => candidate.overlay === found?.member);

@@ -124,6 +124,8 @@ static int read_result(int fd, struct job *job)
 			start_signals_hold();
 		else if (strcmp(line, "entered") == 0)
 			batch_report("entered", 1);
+		else if (strcmp(line, "trouble") == 0)
+			batch_report_text("trouble", text);
 		else if (strcmp(line, "confirm") == 0 && batch_await_confirmation()) {
 			log_sync_open();
 			send_all(fd, "\n", 1);

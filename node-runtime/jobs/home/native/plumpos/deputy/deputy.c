@@ -10,6 +10,7 @@
 #include "native/clock.h"
 #include "native/io.h"
 #include "native/tunnel.h"
+#include "batch-report.h"
 #include "captured.h"
 #include "../io/extras.h"
 #include "final-status.h"
@@ -313,6 +314,8 @@ int deputy(const struct job *job, struct local *caller, int *status)
 	release_local();
 	repeats_close();
 	warnings_flush();
+	if (final_status == GIVEN_UP) /* this is home's word, unlike the same status of the program */
+		batch_report("lost", 1);
 	if (final_status == STOPPED_STATUS)
 		ask_delivered(job);
 	*status = final_status > 0 ? final_status : final_wait_status(wait_status);

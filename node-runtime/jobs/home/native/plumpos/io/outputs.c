@@ -43,6 +43,8 @@ void outputs_report_loss(int error, const unsigned char *path, size_t length)
 	is_incomplete = 1;
 	for (size_t i = 0; i < length && i < sizeof shown - 1; i++) /* the host must not control the terminal */
 		shown[i] = path[i] < ' ' || path[i] == 0x7f ? '?' : (char)path[i];
+	if (error == ENOSPC || error == EDQUOT)
+		batch_report_text("no-space", shown);
 	has_lost_program = error == ETXTBSY;
 	if (has_lost_program)
 		fprintf(stderr, "plumpos run: %s was overwritten while the job was running it\n", length > 0 ? shown : "a program");
