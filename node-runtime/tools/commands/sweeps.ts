@@ -9,7 +9,8 @@ export const sweepsVerb = defineVerb({
   summary: "list your sweeps of 'batch --detach', with their progress and expected end",
   details: `\
 A detached sweep outlives your logout, and continues after a reboot or a power cut of this head. Jobs that were
-interrupted run again. Its output stays until you remove the sweep.`,
+interrupted or lost run again. It waits for up to 24 hours for a member, a directory or disk space, and says why.
+Its output stays until you remove the sweep.`,
   examples: ['plumpos sweeps', 'plumpos sweeps output --follow 7', 'plumpos sweeps wait 7 && plumpos sweeps remove 7'],
   options: { json: { type: 'flag', help: 'print the list as one JSON array' } },
   verbs: [
@@ -30,6 +31,15 @@ interrupted run again. Its output stays until you remove the sweep.`,
       maxWords: 1,
       options: { json: { type: 'flag', help: 'print the ended sweep as one JSON object' } },
       run: async ({ values, positionals, io }) => (await actions()).wait(positionals, values.json, io),
+    }),
+    defineVerb({
+      name: 'retry',
+      group: 'Jobs',
+      summary: 'run the failed and missing jobs of a sweep that has ended',
+      words: 'NUMBER',
+      maxWords: 1,
+      options: {},
+      run: async ({ positionals, io }) => (await actions()).retry(positionals, io),
     }),
     defineVerb({
       name: 'cancel',

@@ -35,4 +35,6 @@ export interface SweepView {
   readonly status?: number;
   /** What it waits for, or why it has stopped early. */
   readonly text?: string;
+  /** The programs that were edited while it ran, each with the first job that started afterwards. */
+  readonly edits?: readonly { readonly file: string; readonly fromJob: number }[];
 }

@@ -5,15 +5,17 @@ import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite';
 import { messageOf, PlumpError } from '../../../common/base/errors.ts';
 import { PATHS } from '../../../common/model/paths.ts';
 import { BUSY_MARKER } from '../../../common/model/job/submission.ts';
+import { fullDiskAmong } from './full-disk.ts';
 import { agentClient, isInsideJob } from '../agent-client.ts';
 
-/** The version of the schema, stored as SQLite's user_version. */
-const VERSION = 1;
 const FILE_NAME = 'store.db';
 const LOCK_TIMEOUT_MS = 60_000;
+const PROBE_INTERVAL_MS = 5000;
 const SQLITE_BUSY = 5;
 
-const SCHEMA = `
+/** Each step leads to the next version of the schema, which is stored as SQLite's user_version. */
+const SCHEMA_STEPS = [
+  `
 CREATE TABLE launches (number INTEGER PRIMARY KEY, launch TEXT NOT NULL) STRICT;
 CREATE TABLE sweeps (number INTEGER PRIMARY KEY, submitted INTEGER NOT NULL, command TEXT NOT NULL,
   directory TEXT NOT NULL, joblog TEXT NOT NULL, isLive INTEGER NOT NULL, total INTEGER NOT NULL, mark TEXT NOT NULL,
@@ -24,14 +26,23 @@ CREATE TABLE tasks (id INTEGER PRIMARY KEY, number INTEGER NOT NULL, arrayIndex 
   state TEXT NOT NULL DEFAULT 'PENDING', restarts INTEGER NOT NULL DEFAULT 0, pid INTEGER, started INTEGER,
   ended INTEGER, status INTEGER, signal INTEGER, host TEXT, cpuMs INTEGER, peakBytes INTEGER, reason TEXT) STRICT;
 CREATE INDEX tasksByJob ON tasks (number, state);
-CREATE INDEX tasksByEnd ON tasks (ended);
-PRAGMA user_version = ${VERSION};`;
+CREATE INDEX tasksByEnd ON tasks (ended);`,
+  `
+ALTER TABLE sweeps ADD COLUMN programs TEXT NOT NULL DEFAULT '[]';
+ALTER TABLE sweeps ADD COLUMN isRetried INTEGER NOT NULL DEFAULT 0;
+CREATE TABLE endedLaunches (number INTEGER PRIMARY KEY, launch TEXT NOT NULL) STRICT;
+CREATE TABLE outputs (number INTEGER NOT NULL, seq INTEGER NOT NULL, position INTEGER NOT NULL, start INTEGER NOT NULL,
+  end INTEGER NOT NULL, PRIMARY KEY (number, seq)) STRICT, WITHOUT ROWID;
+CREATE TABLE waits (number INTEGER PRIMARY KEY, reason TEXT NOT NULL) STRICT;`,
+];
+const VERSION = SCHEMA_STEPS.length;
 
 /** Every method throws PlumpError PLUMP_DISK if the database fails. Each commit is on the disk when it returns. */
 export class Store implements Disposable {
   readonly directory: string;
   readonly #database: DatabaseSync;
   readonly #statements = new Map<string, StatementSync>();
+  #probe: { readonly at: number; readonly trouble: string | undefined } | undefined;
 
   /** Creates the database if it is missing. @param directory the default is that of the calling user */
   constructor(directory = ownDirectory()) {
@@ -96,6 +107,13 @@ export class Store implements Disposable {
     });
   }
 
+  /** A full disk stops all of the user's work, and that reason cannot be stored. */
+  get trouble(): string | undefined {
+    if (this.#probe === undefined || performance.now() - this.#probe.at > PROBE_INTERVAL_MS)
+      this.#probe = { at: performance.now(), trouble: fullDiskAmong([this.directory]) };
+    return this.#probe.trouble;
+  }
+
   /** The value changes whenever another process has committed. */
   get version(): number {
     return this.all<{ data_version: number }>('PRAGMA data_version')[0]?.data_version ?? 0;
@@ -137,7 +155,9 @@ export class Store implements Disposable {
     this.#database.exec('PRAGMA synchronous = FULL');
     if (version() === VERSION) return;
     this.#enterWalMode();
-    this.transaction(() => version() === 0 && this.#database.exec(SCHEMA));
+    this.transaction(() =>
+      this.#database.exec(`${SCHEMA_STEPS.slice(version()).join('')} PRAGMA user_version = ${VERSION};`),
+    );
   }
 
   /** SQLite does not apply its timeout here, so the first submissions of a user could fail each other. */

@@ -16,12 +16,22 @@ export interface SweepMark {
   readonly outputBytes: readonly number[];
 }
 
+/** The programs in a sweep's command. `editedFrom` has the first job that started after each edit. */
+export type SweepPrograms = readonly {
+  readonly file: string;
+  readonly digest: string;
+  readonly editedFrom: readonly number[];
+}[];
+
 /** A row of the table `sweeps`. Times are milliseconds since 1970. */
-export interface SweepRow extends Omit<SweepView, 'submitted' | 'expectedEnd' | 'ended' | 'status' | 'text'> {
+export interface SweepRow extends Omit<SweepView, 'submitted' | 'expectedEnd' | 'ended' | 'status' | 'text' | 'edits'> {
   readonly submitted: number;
   /** 1 if the output is printed while the jobs run. */
   readonly isLive: number;
   readonly isCancelled: number;
+  readonly isRetried: number;
+  /** {@link SweepPrograms} as JSON. */
+  readonly programs: string;
   /** A {@link SweepMark} as JSON. */
   readonly mark: string;
   readonly expectedEnd: number | null;
@@ -45,15 +55,24 @@ export function markOf({ mark }: SweepRow): SweepMark {
   return JSON.parse(mark) as SweepMark;
 }
 
+export function programsIn({ programs }: SweepRow): SweepPrograms {
+  return JSON.parse(programs) as SweepPrograms;
+}
+
 /** Returns the calling user's sweeps, oldest first. */
 export function listSweeps(): SweepView[] {
   using store = Store.existing();
-  return (store?.all<SweepRow>('SELECT * FROM sweeps ORDER BY number') ?? []).map(sweepView);
+  const rows = store?.all<SweepRow>('SELECT * FROM sweeps ORDER BY number') ?? [];
+  const text = rows.some(({ ended }) => ended === null) ? store?.trouble : undefined;
+  return rows.map((row) =>
+    sweepView(row.ended === null && text !== undefined ? { ...row, state: 'waiting', text } : row),
+  );
 }
 
 export function sweepView(row: SweepRow): SweepView {
   const { number, state, command, directory, joblog, total, done, failed, expectedEnd, ended, status, text } = row;
   const time = (ms: number) => new Date(ms).toISOString();
+  const edits = programsIn(row).flatMap(({ file, editedFrom }) => editedFrom.map((fromJob) => ({ file, fromJob })));
   return {
     number,
     state,
@@ -68,5 +87,6 @@ export function sweepView(row: SweepRow): SweepView {
     ...(ended !== null && { ended: time(ended) }),
     ...(status !== null && { status }),
     ...(text !== null && { text }),
+    ...(edits.length > 0 && { edits }),
   };
 }

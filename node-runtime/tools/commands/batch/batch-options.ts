@@ -39,7 +39,11 @@ export const BATCH_OPTIONS = {
   delay: { type: 'string', value: 'TIME', help: 'wait this long between the starts of two jobs' },
   timeout: { type: 'string', value: 'TIME', noEnvironment: true, help: 'end a job that has run this long' },
   halt: { type: 'string', value: 'WHEN,WHY', help: 'stop early, as with now,fail=1 or soon,fail=10%' },
-  retries: { type: 'integer', min: 1, default: 1, help: 'try a failed or lost job up to N times in total' },
+  retries: {
+    type: 'integer',
+    min: 1,
+    help: 'try a failed or lost job up to N times in total (default: 1, or 6 if lost with --detach or --resume)',
+  },
   joblog: { type: 'string', value: 'FILE', help: 'record each finished job in this file' },
   resume: { type: 'flag', help: 'skip the jobs that the job log lists' },
   'resume-failed': { type: 'flag', help: 'skip only the jobs that the job log lists as successful' },

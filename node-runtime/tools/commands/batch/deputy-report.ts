@@ -10,13 +10,19 @@ export interface DeputyReport {
   readonly writeErrno: number;
   /** The signal that killed the program, or 0. The deputy's own exit cannot show every signal. */
   readonly signal: number;
-  readonly warnings: readonly string[];
+  /** Home has given the job up, so the status is not the program's. */
+  readonly isLost: boolean;
+  /** The file that home could not write for lack of space, or '' if its name is unknown. */
+  readonly fullFile: string | undefined;
+  /** Why home has refused the job, if that can pass. The deputy has not printed it. */
+  readonly trouble: string | undefined;
   /** Undefined if home has ended the job, and inside a job. */
   readonly totals?: JobTotals | undefined;
 }
 
 export function decodeReport(text: string): DeputyReport {
   const valueOf = (name: string) => Number(new RegExp(`^${name} (\\d+)$`, 'm').exec(text)?.[1] ?? 0);
+  const textOf = (name: string) => new RegExp(`^${name} (.*)$`, 'm').exec(text)?.[1];
   const [, elapsedMs, cpuMs = 0, peakBytes = 0] = /^usage (\d+) (\d+) (\d+)$/m.exec(text)?.map(Number) ?? [];
   return {
     ...(elapsedMs !== undefined && { totals: { elapsedMs, cpuMs, peakBytes } }),
@@ -24,6 +30,8 @@ export function decodeReport(text: string): DeputyReport {
     isHomeGone: valueOf('home-gone') > 0,
     writeErrno: valueOf('unwritten'),
     signal: valueOf('signal'),
-    warnings: text.match(/(?<=^warning ).+/gm) ?? [],
+    isLost: valueOf('lost') > 0,
+    fullFile: textOf('no-space'),
+    trouble: textOf('trouble'),
   };
 }

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type BackoffPolicy, nextBackoffMs } from '../../../common/base/backoff.ts';
 import { posixSpawn, reap, socketPair, type WaitStatus } from '../../../system/linux/process/posix-spawn.ts';
 import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
+import { type BatchTask, batchTaskVariable } from '../../../common/model/job/batch-task.ts';
 import { decodeReport, type DeputyReport } from './deputy-report.ts';
 import type { JobExit } from './job-log.ts';
 import type { Place } from './place.ts';
@@ -13,6 +14,8 @@ import type { Place } from './place.ts';
 const GRACE_MS = 3000;
 /** How often the agent is asked whether a job with a timeout has left the queue. */
 const QUEUE_POLL_MS = 1000;
+/** The result of a job arrives within this time after its host answers again. */
+const RECONNECT_MS = 30_000;
 /** The descriptor after stderr. */
 const REPORT_FD = 3;
 /** A deputy usually exits a moment after it has closed its report. If it runs on, it is checked less and less often. */
@@ -20,6 +23,7 @@ const REAP_BACKOFF: BackoffPolicy = { initialMs: 1, maxMs: 100 };
 
 export interface DeputyOptions {
   readonly place: Place;
+  readonly task: BatchTask;
   readonly cwd?: string;
   /** Signals reach all of the job's foreground processes, and not only its program. */
   readonly signalsGroup?: boolean;
@@ -27,6 +31,8 @@ export interface DeputyOptions {
   readonly confirm?: () => boolean;
   /** Called when a job with `confirm` has its place in home's queue. It may be called again. */
   readonly onEntered?: () => void;
+  readonly onStarted?: () => void;
+  readonly onWarning: (text: string) => void;
 }
 
 export class Deputy {
@@ -52,6 +58,7 @@ export class Deputy {
       args: ['run', '--no-tty', ...args],
       env: {
         ...env,
+        ...(place.jobs !== undefined && batchTaskVariable(options.task)),
         PLUMPOS_DETACH: undefined,
         [C_CONSTANTS.BATCH_REPORT_VARIABLE]: String(REPORT_FD),
         [C_CONSTANTS.INNER_VARIABLE]: place.jobs === undefined ? '0' : '1',
@@ -78,10 +85,20 @@ export class Deputy {
     if (force) void this.#sleep(graceMs).then(() => this.signal('SIGKILL'));
   }
 
-  /** Terminates the job once it has run this long. The time in the queue does not count. */
-  async limit(ms: number): Promise<void> {
+  /**
+   * Terminates the job once it has run this long. The time in the queue does not count.
+   * @param sparesSilent a job whose host does not answer may have finished in time, so its return or loss is awaited
+   */
+  async limit(ms: number, sparesSilent: boolean): Promise<void> {
     await this.#sleep(ms);
     await this.#sleep((await this.startTime(QUEUE_POLL_MS)) + ms - Date.now());
+    const isSilent = async () =>
+      (await this.#place.listJobs()).some(({ pid, state }) => pid === this.pid && state === 'lost');
+    const mayReturn = async () => sparesSilent && this.#endedAt === undefined && (await isSilent());
+    if (await mayReturn()) {
+      while (await mayReturn()) await this.#sleep(QUEUE_POLL_MS);
+      await this.#sleep(RECONNECT_MS);
+    }
     this.timedOut = this.#endedAt === undefined;
     this.terminate(true);
   }
@@ -97,23 +114,30 @@ export class Deputy {
     return this.#endedAt;
   }
 
-  async #wait(stream: Socket, { confirm, onEntered }: DeputyOptions): Promise<JobExit & DeputyReport> {
+  async #wait(stream: Socket, options: DeputyOptions): Promise<JobExit & DeputyReport> {
     let text = '';
-    stream.on('data', (bytes: Buffer) => (text += bytes.toString())).on('error', () => {});
-    const answer = () => {
-      // The agent of an earlier release sends `confirm` without `entered`.
-      if (/^(entered|confirm) 1$/m.test(text)) onEntered?.();
-      if (!/^confirm 1$/m.test(text)) return;
-      stream.off('data', answer);
-      if (confirm?.() === true) stream.write('\n');
-      else this.signal('SIGKILL');
-    };
-    if (confirm !== undefined) stream.on('data', answer);
+    stream.on('error', () => {});
+    stream.on('data', (bytes: Buffer) => {
+      const lineStart = text.lastIndexOf('\n') + 1;
+      text += bytes.toString();
+      for (const line of text.slice(lineStart).split('\n').slice(0, -1)) this.#actOn(line, stream, options);
+    });
     await new Promise((closed) => stream.once('close', closed));
     const { status, signal } = await this.#reap();
     const report = decodeReport(text);
     const killedBy = report.signal || signal;
     return { ...report, status: killedBy === 0 ? status : 0, signal: killedBy };
+  }
+
+  #actOn(line: string, stream: Socket, { confirm, onEntered, onStarted, onWarning }: DeputyOptions): void {
+    const [name = ''] = line.split(' ', 1);
+    if (name === 'started') onStarted?.();
+    if (name === 'warning') onWarning(line.slice(name.length + 1));
+    // The agent of an earlier release sends `confirm` without `entered`.
+    if (name === 'entered' || name === 'confirm') onEntered?.();
+    if (name !== 'confirm') return;
+    if (confirm?.() === true) stream.write('\n');
+    else this.signal('SIGKILL');
   }
 
   async #reap(): Promise<WaitStatus> {

@@ -1,7 +1,8 @@
 // Connects the parts of a running batch to each other and to this process.
 import type { Io } from '../../../common/cli/verb.ts';
+import { type Detachment, writeOnce } from './detachment.ts';
 import type { JobLog } from './job-log.ts';
-import { type BeginCommit, jobRecorder } from './job-recorder.ts';
+import { jobRecorder } from './job-recorder.ts';
 import { JobRunner } from './job-runner.ts';
 import type { OpenBatch, Settings } from './open-batch.ts';
 import { MAX_JOBS } from './option-values.ts';
@@ -17,8 +18,8 @@ const SIGPIPE_STATUS = 141;
 export interface Execution {
   readonly log: JobLog | undefined;
   readonly progress: Progress;
-  /** What a detached sweep adds. Nobody can interrupt it twice, so a stop also kills the jobs that go on. */
-  readonly detached?: { readonly beginCommit: BeginCommit; awaitsMembers(): boolean };
+  /** Nobody can interrupt a detached sweep twice, so a stop also kills the jobs that go on. */
+  readonly detached?: Detachment;
 }
 
 /** Runs the jobs, prints the summary and returns the exit status. @throws the reason of `io.signal` if that aborts */
@@ -46,14 +47,16 @@ async function runJobs(
   const [plan, begun] = [planWith(log), performance.now()];
   const text = () => progress.bar(plan.source.count, performance.now() - begun);
   const bar = io.interactive || settings.bar ? { text, inPlace: io.interactive } : undefined;
-  using output = new Output(process.stdout, process.stderr, bar);
+  const { stdout, stderr } = detached ?? process;
+  using output = new Output(stdout, stderr, bar);
   const runner = new JobRunner({
     place,
     runOptions,
     timeoutMs,
     tries: settings.retries,
     details: log !== undefined,
-    awaitsMembers: detached?.awaitsMembers,
+    repeatsLost: detached !== undefined || settings.resume || settings['resume-failed'],
+    detached,
     warn: (warning) => output.warn(warning),
   });
   const live = settings.ungroup ? 'none' : settings['line-buffer'] ? 'line' : 'job';
@@ -63,7 +66,9 @@ async function runJobs(
     results,
     runner,
     output,
-    record: log && jobRecorder(log, detached?.beginCommit),
+    record: log && jobRecorder(log, detached),
+    persistResult: detached?.persistResult ?? writeOnce,
+    isWindowStrict: settings.jobs !== undefined,
     window: () => windowFor(place, settings),
     keepOrder: settings['keep-order'],
     tag,

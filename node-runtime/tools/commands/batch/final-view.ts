@@ -9,8 +9,7 @@ import type { Place } from './place.ts';
 export type FinalView = JobView | 'none' | 'unknown' | undefined;
 
 /**
- * Waits until home has ended the job of a deputy that has exited, which includes fencing a silent host. Returns
- * undefined for a local process.
+ * Waits until home has ended the job of a deputy that has exited. Returns undefined for a local process.
  */
 export async function finalView({ jobs }: Place, pid: number, givesUp: () => boolean): Promise<FinalView> {
   if (jobs === undefined) return undefined;
@@ -23,6 +22,11 @@ export async function finalView({ jobs }: Place, pid: number, givesUp: () => boo
   } catch (error) {
     return error instanceof PlumpError && error.code === 'PLUMP_REFUSED' ? 'none' : 'unknown';
   }
+}
+
+/** Whether home has given the job up. If that was during its start, the program may have run as well. */
+export function wasLost(exit: JobExit & DeputyReport, view: FinalView): boolean {
+  return exit.isLost || (!exit.started && exit.signal === 0 && typeof view === 'object' && view.cause === 'lost');
 }
 
 /** Whether no member has taken the job, so that its program has certainly not run. */

@@ -12,9 +12,13 @@ export interface JobExit {
   readonly signal: number;
 }
 
-export interface LogEntry extends JobExit {
-  readonly seq: number;
+export interface HostedExit extends JobExit {
+  /** `-` if the job never had a host, or if that is not known. */
   readonly host: string;
+}
+
+export interface LogEntry extends HostedExit {
+  readonly seq: number;
   /** Wall-clock milliseconds. */
   readonly startedAt: number;
   readonly endedAt: number;
@@ -30,7 +34,7 @@ export const PLUMPOS_FAILED = 125;
 
 const COLUMNS = 'Seq\tHost\tStarttime\tJobRuntime\tSend\tReceive\tExitval\tSignal\tCommand';
 const HEADER = `${COLUMNS} (v1)`;
-const ENTRY = /^([1-9]\d{0,8})(?:\t[^\t]*){3}\t([^\t]*)\t[^\t]*\t(-?\d{1,3})\t(\d{1,2})\t(.*?)\r?$/s;
+const ENTRY = /^([1-9]\d{0,8})\t([^\t]*)(?:\t[^\t]*){2}\t([^\t]*)\t[^\t]*\t(-?\d{1,3})\t(\d{1,2})\t(.*?)\r?$/s;
 
 export function hasFailed({ status, signal }: JobExit): boolean {
   return status !== 0 || signal !== 0;
@@ -46,6 +50,8 @@ export class JobLog implements AsyncDisposable {
   readonly #inputBytes: number[] = [];
   /** The jobs that have failed in a line at or after `#ownFrom`. */
   readonly #ownFailures = new Set<number>();
+  /** By job number, for the jobs that have failed. */
+  readonly #failedHosts = new Map<number, string>();
   readonly #ownFrom: number;
   #size = 0;
 
@@ -94,6 +100,11 @@ export class JobLog implements AsyncDisposable {
     });
   }
 
+  /** The member on which the job has failed in an earlier run, or `-`. */
+  hostOfFailure(seq: number): string {
+    return this.#failedHosts.get(seq) ?? '-';
+  }
+
   /** Whether the job has failed in this sweep itself, so that `--resume-failed` does not apply to it. */
   isOwnFailure(seq: number): boolean {
     return this.#ownFailures.has(seq);
@@ -104,7 +115,7 @@ export class JobLog implements AsyncDisposable {
     return this.#size;
   }
 
-  /** Calls must not overlap. @throws PlumpError PLUMP_DISK */
+  /** Calls must not overlap, and a failed one may be repeated. @throws PlumpError PLUMP_DISK */
   async append(entry: LogEntry): Promise<void> {
     await this.#write(lineOf(entry)).catch((cause: unknown) => Promise.reject(diskError(this.#file, cause)));
   }
@@ -150,10 +161,13 @@ export class JobLog implements AsyncDisposable {
     const isOwn = this.#size >= this.#ownFrom;
     this.#size += line.length + 1;
     if (line.trim() === '') return;
-    const [, seq, inputBytes, status, signal, command = ''] = ENTRY.exec(line) ?? [];
+    const [, seq, host = '-', inputBytes, status, signal, command = ''] = ENTRY.exec(line) ?? [];
     if (seq === undefined)
       throw new PlumpError('PLUMP_INPUT', `${this.#file}:${number}: this is not a line of a job log`);
-    if (isOwn && hasFailed({ status: Number(status), signal: Number(signal) })) this.#ownFailures.add(Number(seq));
+    if (hasFailed({ status: Number(status), signal: Number(signal) })) {
+      this.#failedHosts.set(Number(seq), textOf(host));
+      if (isOwn) this.#ownFailures.add(Number(seq));
+    }
     if (Number(inputBytes) > 0) this.#inputBytes[Number(seq)] = Number(inputBytes);
     this.#earlier[Number(seq)] = checksum(command) * 2 ** 16 + Number(signal) * 2 ** 8 + (Number(status) & 0xff);
   }

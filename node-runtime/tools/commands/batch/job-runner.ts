@@ -1,22 +1,27 @@
 // Runs the jobs of a batch through `plumpos run`, and retries those that fail.
-import { closeSync, openSync } from 'node:fs';
+import { hash } from 'node:crypto';
+import { closeSync, openSync, readlinkSync } from 'node:fs';
 import os from 'node:os';
-import { setTimeout as sleep } from 'node:timers/promises';
+import path from 'node:path';
 import { callerIgnores } from '../../../common/cli/caller.ts';
 import { messageOf, PlumpError } from '../../../common/base/errors.ts';
 import { SpawnError } from '../../../system/linux/process/posix-spawn.ts';
 import type { JobTotals, JobView } from '../../../common/model/job/job.ts';
-import type { DeputyReport } from './deputy-report.ts';
+import { fullDiskAmong } from '../../client/store/full-disk.ts';
+import { decodeReport, type DeputyReport } from './deputy-report.ts';
 import { Deputy } from './deputy.ts';
-import { finalView, wasRefused } from './final-view.ts';
-import { hasFailed, type JobExit, PLUMPOS_FAILED } from './job-log.ts';
+import { type Detachment, type JobWaits, writeOnce } from './detachment.ts';
+import { type FinalView, finalView, wasLost, wasRefused } from './final-view.ts';
+import { hasFailed, type HostedExit, type JobExit, PLUMPOS_FAILED } from './job-log.ts';
 import type { JobOutput } from './output.ts';
 import type { Place } from './place.ts';
-import { type Spool, spoolWriteError } from './spool.ts';
+import { Spool, spoolWriteError } from './spool.ts';
 
 export interface JobRequest {
   readonly argv: readonly string[];
   readonly seq: number;
+  /** As in the job log. */
+  readonly command: string;
   readonly slot: number;
   readonly stdin: Spool | undefined;
   readonly output: JobOutput;
@@ -25,12 +30,12 @@ export interface JobRequest {
 }
 
 /** The last try at a job. */
-export interface Attempt extends JobExit {
+export interface Attempt extends HostedExit {
   readonly timedOut: boolean;
   /** False if the job was refused, or ended while it was queued. */
   readonly started: boolean;
-  /** `-` if the job never had a host, or if the host was not asked for. */
-  readonly host: string;
+  /** Set if the failure is not the program's: home has given up its host, or a disk was full. */
+  readonly loss: 'host' | 'space' | undefined;
   readonly totals?: JobTotals | undefined;
   readonly isOutOfMemory?: boolean;
   /** Wall-clock milliseconds. */
@@ -42,22 +47,24 @@ export interface RunnerOptions {
   readonly place: Place;
   /** Options for `plumpos run`. */
   readonly runOptions: readonly string[];
-  readonly tries: number;
+  /** The value of --retries. */
+  readonly tries: number | undefined;
+  /** The user has agreed that an interrupted job runs again. */
+  readonly repeatsLost: boolean;
   readonly timeoutMs: number | undefined;
   /** Whether to ask the agent for the host and the start time of each job. */
   readonly details: boolean;
-  /** Whether the members may still be booting. A job that is refused is then submitted again. */
-  readonly awaitsMembers?: (() => boolean) | undefined;
+  readonly detached: Detachment | undefined;
   /** Takes each warning of a deputy. */
   warn(text: string): void;
 }
 
-type Ending = JobExit &
-  Pick<DeputyReport, 'started' | 'totals'> & { readonly pid: number | undefined; readonly timedOut: boolean };
+type Ending = JobExit & DeputyReport & { readonly pid: number | undefined; readonly timedOut: boolean };
 
 const CANNOT_EXECUTE = 126;
 const START_POLL_MS = 100;
-const REFUSED_DELAY_MS = 5000;
+/** A job that is lost more often may be what brings its hosts down. */
+const MAX_REPEATS = 5;
 const { SIGKILL, SIGTERM } = os.constants.signals;
 /** The status of a job that home has ended because it was killed. */
 const KILLED = 128 + SIGKILL;
@@ -68,7 +75,8 @@ export class JobRunner {
   /** PLUMPOS_PARENT makes each deputy end its job if this process is killed. */
   readonly #env = { ...process.env, PLUMPOS_PARENT: String(process.pid) };
   #newest: Deputy | undefined;
-  #stopped = false;
+  readonly #stop = new AbortController();
+  readonly #directory = workingDirectory();
 
   constructor(options: RunnerOptions) {
     this.#options = options;
@@ -79,30 +87,21 @@ export class JobRunner {
    * @throws PlumpError if no job can be started at all, if home has gone, or if the job's output could not be kept
    */
   async run(request: JobRequest): Promise<Attempt | undefined> {
-    let retryOf: number | undefined;
-    for (let tries = 1; !this.#stopped; ) {
-      const submittedAt = Date.now();
-      const { pid, ...exit } = await this.#try({ ...request, retryOf });
-      const endedAt = Date.now();
-      // With these results the deputy may have ended before its job did.
-      const isInDoubt = [PLUMPOS_FAILED, KILLED].includes(exit.status) || exit.signal === SIGKILL || exit.timedOut;
-      const isIgnored = !exit.started && callerIgnores(exit.signal, this.#env);
-      const asks = pid !== undefined && !this.#stopped && (isInDoubt || isIgnored || this.#options.details);
-      const view = asks ? await finalView(this.#options.place, pid, () => this.#stopped) : undefined;
-      // A deputy starts with all signals enabled, so a hangup can end it before it has submitted its job.
-      if (this.#stopped || (isIgnored && view === 'none')) continue;
-      if (wasRefused(exit, view) && this.#options.awaitsMembers?.() === true) {
-        await sleep(REFUSED_DELAY_MS);
-        continue;
-      }
-      retryOf = pid;
-      if (hasFailed(exit) && tries++ < this.#options.tries && !(isInDoubt && view === 'unknown')) continue;
-      const job = typeof view === 'object' ? view : undefined;
-      const startedAt = job ? Date.parse(job.started) : submittedAt;
-      const outcome = { totals: exit.totals ?? totalsOf(job), isOutOfMemory: job?.cause === 'memory' };
-      return { ...exit, ...outcome, host: job?.host ?? '-', startedAt, endedAt };
+    const { signal } = this.#stop;
+    using waits = this.#options.detached?.waitsOf(request.seq, signal);
+    try {
+      return await this.#runTries(request, waits);
+    } catch (error) {
+      if (error === signal.reason) return undefined;
+      throw error;
     }
-    return undefined;
+  }
+
+  /** Returns how many of the submitted jobs use no CPU, because their present or last host does not answer. */
+  async countStalled(): Promise<number> {
+    const jobs = await this.#options.place.listJobs();
+    const own = new Set([...this.#deputies].map(({ pid }) => pid));
+    return jobs.filter(({ pid, state, waitsFor }) => own.has(pid) && (state === 'lost' || waitsFor === 'fence')).length;
   }
 
   /** Waits until the job that was submitted last has left the queue, and returns that wall-clock time. */
@@ -112,47 +111,137 @@ export class JobRunner {
 
   /** Terminates the running and queued jobs, and starts no more. With `force`, those that go on are killed. */
   stop(force: boolean): void {
-    this.#stopped = true;
+    this.#stop.abort();
     for (const deputy of this.#deputies) deputy.terminate(force || callerIgnores(SIGTERM, this.#env));
   }
 
-  async #try(request: JobRequest): Promise<Ending> {
-    const spools = request.output.nextTry();
+  /** Home starts no try before the earlier ones are fenced. */
+  async #runTries(request: JobRequest, waits: JobWaits | undefined): Promise<Attempt> {
+    const { place, details, repeatsLost, warn } = this.#options;
+    const { signal } = this.#stop;
+    let retryOf: number | undefined;
+    let full: readonly string[] = [];
+    for (let tries = 1; ; ) {
+      await waits?.untilReady(full);
+      const submittedAt = Date.now();
+      const exit = await this.#try({ ...request, retryOf }, waits);
+      const times = { submittedAt, endedAt: Date.now() };
+      full = this.#fullDirectories(exit);
+      const asks = exit.pid !== undefined && !signal.aborted && (details || hasFailed(exit));
+      const view = asks ? await finalView(place, exit.pid, () => signal.aborted) : undefined;
+      signal.throwIfAborted();
+      // A deputy starts with all signals enabled, so a hangup can end it before it has submitted its job.
+      if (!exit.started && callerIgnores(exit.signal, this.#env) && view === 'none') continue;
+      if (wasRefused(exit, view) && (await waits?.afterRefusal(exit.trouble)) === true) continue;
+      const attempt = attemptOf(exit, view, full.length > 0, times);
+      const isRepeatable = repeatsLost && attempt.loss !== undefined;
+      const maxTries = this.#options.tries ?? (isRepeatable ? 1 + MAX_REPEATS : 1);
+      if (!hasFailed(exit) || tries++ >= maxTries || mayStillRun(exit, view)) {
+        if (exit.trouble !== undefined) addError(request.output, `plumpos run: ${exit.trouble}`);
+        if (isRepeatable) request.output.dropStdout();
+        return attempt;
+      }
+      retryOf = exit.pid;
+      // Its output may be what has filled the disk.
+      request.output.dropStdout();
+      if (isRepeatable) warn(`job ${request.seq} ${lossText(attempt)}, and runs again`);
+    }
+  }
+
+  /** Returns where the job may have failed for lack of space, or nothing if it has not. */
+  #fullDirectories(exit: Ending): readonly string[] {
+    if (!hasFailed(exit) || !exit.started) return [];
+    if (exit.fullFile !== undefined) {
+      if (exit.writeErrno !== 0) return [Spool.directory ?? os.tmpdir()];
+      return [exit.fullFile === '' ? workingDirectory() : path.dirname(exit.fullFile)];
+    }
+    // Home sees no failed write of a job that runs there, and no failed creation of a file.
+    return this.#options.detached !== undefined && fullDiskAmong(['.']) !== undefined ? [workingDirectory()] : [];
+  }
+
+  async #try(request: JobRequest, waits: JobWaits | undefined): Promise<Ending> {
+    const spools = await (this.#options.detached?.persist ?? writeOnce)(() => request.output.nextTry());
+    this.#stop.signal.throwIfAborted();
     try {
-      const { isHomeGone, writeErrno, warnings, ...ending } = await this.#runDeputy(request, spools);
-      for (const warning of warnings) this.#options.warn(warning);
-      if (writeErrno !== 0) throw spoolWriteError(writeErrno);
-      if (isHomeGone) throw new HomeGoneError();
+      const ending = await this.#runDeputy(request, spools, waits);
+      const awaitsSpace = waits !== undefined && ending.fullFile !== undefined && hasFailed(ending);
+      if (ending.writeErrno !== 0 && !awaitsSpace) throw spoolWriteError(ending.writeErrno);
+      if (ending.isHomeGone) throw new HomeGoneError();
       return ending;
     } catch (cause) {
       if (cause instanceof PlumpError && !(cause instanceof SpawnError)) throw cause;
       if (!(cause instanceof SpawnError) || cause.reason !== 'E2BIG')
         throw new PlumpError('PLUMP_TOOL', `cannot start plumpos run: ${messageOf(cause)}`, { cause });
-      spools[1]?.write(Buffer.from('plumpos batch: the command line is too long\n'), spools[1].size);
-      return { pid: undefined, started: true, timedOut: false, status: CANNOT_EXECUTE, signal: 0 };
+      addError(request.output, 'plumpos batch: the command line is too long');
+      return { ...decodeReport(''), pid: undefined, started: true, timedOut: false, status: CANNOT_EXECUTE, signal: 0 };
     }
   }
 
   async #runDeputy(
-    { argv, seq, slot, stdin, retryOf }: JobRequest,
+    { argv, seq, command, slot, stdin, retryOf }: JobRequest,
     spools: readonly Spool[],
-  ): Promise<Ending & DeputyReport> {
-    const { place, runOptions, timeoutMs } = this.#options;
+    waits: JobWaits | undefined,
+  ): Promise<Ending> {
+    const { place, runOptions, timeoutMs, repeatsLost, warn } = this.#options;
     const retry = retryOf !== undefined && { PLUMPOS_RETRY_OF: String(retryOf) };
     const env = { ...this.#env, ...retry, PARALLEL_SEQ: String(seq), PARALLEL_JOBSLOT: String(slot) };
     using cleanUp = new DisposableStack();
     // Each try opens the block again, so that it reads from the start.
     const input = cleanUp.adopt(openSync(stdin ? `/proc/self/fd/${stdin.fd}` : '/dev/null', 'r'), closeSync);
     const fds = spools.map(({ fd }) => fd);
-    const deputy = (this.#newest = new Deputy([...runOptions, '--', ...argv], env, [input, ...fds], { place }));
+    const task = { array: 0, key: hash('sha1', [this.#directory, seq, command].join('\0')) };
+    const options = { place, task, onWarning: warn, onStarted: () => waits?.started() };
+    const deputy = (this.#newest = new Deputy([...runOptions, '--', ...argv], env, [input, ...fds], options));
     this.#deputies.add(deputy);
     cleanUp.defer(() => void this.#deputies.delete(deputy));
-    if (timeoutMs !== undefined) void deputy.limit(timeoutMs);
+    if (timeoutMs !== undefined) void deputy.limit(timeoutMs, repeatsLost);
     const exit = await deputy.exit;
+    waits?.ended();
     const { pid, timedOut } = deputy;
     // A job that answers the timeout by exiting with 0 has still failed.
     return { ...exit, pid, timedOut, ...(timedOut && { status: 0, signal: exit.signal || SIGTERM }) };
   }
+}
+
+function attemptOf(
+  exit: Ending,
+  view: FinalView,
+  lacksSpace: boolean,
+  { submittedAt, endedAt }: { readonly submittedAt: number; readonly endedAt: number },
+): Attempt {
+  const { status, signal, started, timedOut } = exit;
+  const job = typeof view === 'object' ? view : undefined;
+  return {
+    status,
+    signal,
+    started,
+    timedOut,
+    loss: wasLost(exit, view) ? 'host' : lacksSpace ? 'space' : undefined,
+    totals: exit.totals ?? totalsOf(job),
+    isOutOfMemory: job?.cause === 'memory',
+    host: job === undefined || wasRefused(exit, view) ? '-' : job.host,
+    startedAt: job ? Date.parse(job.started) : submittedAt,
+    endedAt,
+  };
+}
+
+/** With these results the deputy may have ended before its job did, and the agent has not told. */
+function mayStillRun({ status, signal, timedOut, isLost }: Ending, view: FinalView): boolean {
+  return view === 'unknown' && !isLost && ([PLUMPOS_FAILED, KILLED].includes(status) || signal === SIGKILL || timedOut);
+}
+
+function lossText({ loss, host }: Attempt): string {
+  if (loss === 'space') return 'has met a full disk';
+  return host === '-' ? 'was lost' : `was lost on ${host}`;
+}
+
+function addError({ captures: [, stderr] }: JobOutput, line: string): void {
+  stderr?.write(Buffer.from(`${line}\n`), stderr.size);
+}
+
+/** Unlike `process.cwd`, it follows a renaming and does not fail after a deletion. */
+function workingDirectory(): string {
+  return readlinkSync('/proc/self/cwd');
 }
 
 function totalsOf(job: JobView | undefined): JobTotals | undefined {

@@ -73,7 +73,7 @@ export async function openBatch(request: BatchRequest, place: Place, io: Io): Pr
     earlier({ seq, command, inputBytes }: Job) {
       const exit = log?.earlier(seq, command, inputBytes);
       const runsAgain = exit !== undefined && settings['resume-failed'] && hasFailed(exit) && !log?.isOwnFailure(seq);
-      return runsAgain ? undefined : exit;
+      return runsAgain || exit === undefined ? undefined : { ...exit, host: log?.hostOfFailure(seq) ?? '-' };
     },
   });
   const owned = cleanUp.move();

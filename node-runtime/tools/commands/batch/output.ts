@@ -51,6 +51,11 @@ export class JobOutput implements Disposable {
     return this.captures;
   }
 
+  /** Drops the stdout of a try that has no result, unless that is printed while the job runs. */
+  dropStdout(): void {
+    if (!this.#keepsAllTries) this.captures[0]?.truncate(0);
+  }
+
   [Symbol.dispose](): void {
     for (const capture of this.captures) capture[Symbol.dispose]();
     this.captures = [];

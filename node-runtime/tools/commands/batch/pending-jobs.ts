@@ -1,7 +1,7 @@
 // Numbers the jobs of a batch, and leaves out those that the job log has.
 import { garbageCollector } from './collect-garbage.ts';
 import type { CommandTemplate } from './shell/command-template.ts';
-import type { JobExit } from './job-log.ts';
+import type { HostedExit } from './job-log.ts';
 import type { JobData, JobSource } from './input/job-source.ts';
 import type { JobInput } from './shell/placeholders.ts';
 
@@ -19,14 +19,14 @@ export interface Plan {
   /** With -n 0, each row gives a job but no argument. */
   readonly dropsArguments: boolean;
   /** Returns the result of an earlier run if the job is to be skipped. */
-  earlier(job: Job): JobExit | undefined;
+  earlier(job: Job): HostedExit | undefined;
 }
 
 /**
  * Yields the jobs that are to run. The receiver disposes of their blocks.
  * @throws PlumpError PLUMP_INPUT if a list, an argument or the job log is invalid
  */
-export async function* pendingJobs(plan: Plan, onSkip?: (job: Job, exit: JobExit) => void): AsyncGenerator<Job> {
+export async function* pendingJobs(plan: Plan, onSkip?: (job: Job, exit: HostedExit) => void): AsyncGenerator<Job> {
   const { source, template, dropsArguments } = plan;
   const collectGarbage = garbageCollector(ROWS_PER_COLLECTION);
   let seq = 0;

@@ -4,7 +4,7 @@ import { withoutControls } from '../../../common/base/controls.ts';
 import { durationText } from '../../../common/base/duration.ts';
 import { EXIT } from '../../../common/base/errors.ts';
 import type { HaltRule } from './halt.ts';
-import { hasFailed, type JobExit, PLUMPOS_FAILED } from './job-log.ts';
+import { hasFailed, type HostedExit, PLUMPOS_FAILED } from './job-log.ts';
 import type { Attempt } from './job-runner.ts';
 import type { Job } from './pending-jobs.ts';
 import { UsageSummary } from './usage-summary.ts';
@@ -33,7 +33,7 @@ export class Progress {
   }
 
   /** Counts a job whose result is in the job log. */
-  skipped(job: Job, exit: JobExit): void {
+  skipped(job: Job, exit: HostedExit): void {
     if (exit.status === PLUMPOS_FAILED) this.#skippedLost++;
     this.#add(job, exit, ' in an earlier run');
   }
@@ -87,17 +87,19 @@ export class Progress {
     return this.#failed === this.#done ? EXIT.failed : EXIT.partly;
   }
 
-  #add({ seq, command }: Job, exit: JobExit, note: string): void {
+  #add({ seq, command }: Job, exit: HostedExit, note: string): void {
     this.#done++;
     if (!hasFailed(exit) || ++this.#failed > MAX_LISTED) return;
     const how = exit.signal === 0 ? `status ${exit.status}` : `signal ${exit.signal}`;
     const shown = withoutControls(textOf(command)).slice(0, MAX_COMMAND);
-    this.#failures.push({ seq, line: `  job ${seq}, ${how}${note}: ${shown}` });
+    const where = exit.host === '-' ? '' : ` on ${withoutControls(exit.host)}`;
+    this.#failures.push({ seq, line: `  job ${seq}, ${how}${note}${where}: ${shown}` });
   }
 }
 
-function noteOn({ timedOut, started, isOutOfMemory, host }: Attempt): string {
-  if (isOutOfMemory === true) return `, out of memory on ${host}`;
+function noteOn({ timedOut, started, isOutOfMemory, loss }: Attempt): string {
+  if (isOutOfMemory === true) return ', out of memory';
+  if (loss !== undefined) return loss === 'host' ? ', lost' : ', lost for lack of disk space';
   return timedOut ? ' after the timeout' : started ? '' : ' before its start';
 }
 

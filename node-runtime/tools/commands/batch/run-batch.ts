@@ -1,7 +1,8 @@
 // The main loop of a batch: keeps a bounded number of jobs submitted, and prints and logs each one when it ends.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { garbageCollector } from './collect-garbage.ts';
-import type { JobExit, LogEntry } from './job-log.ts';
+import type { Persist } from './detachment.ts';
+import type { HostedExit, LogEntry } from './job-log.ts';
 import type { Attempt, JobRunner } from './job-runner.ts';
 import { type Buffering, JobOutput, type Output } from './output.ts';
 import { type Job, pendingJobs, type Plan } from './pending-jobs.ts';
@@ -17,8 +18,11 @@ export interface BatchParts {
   readonly record: ((entry: LogEntry) => Promise<void>) | undefined;
   /** If it is set, the output goes there instead of being printed. */
   readonly results: ResultsDirectory | undefined;
+  readonly persistResult: Persist;
   /** Returns the maximum number of jobs that are running or queued. */
   window(): number;
+  /** The user has chosen the window with -j. A job on a silent host may still run, so it counts towards that. */
+  readonly isWindowStrict: boolean;
   readonly keepOrder: boolean;
   readonly tag: boolean;
   readonly buffering: Buffering;
@@ -32,6 +36,8 @@ export interface BatchParts {
 const MAX_UNPRINTED = 400;
 /** How often the output of running jobs is printed with --line-buffer and -u. */
 const FOLLOW_MS = 100;
+/** How often the window is checked while no job ends. */
+const RECOUNT_MS = 5000;
 /** Each job leaves some 10 kB of garbage. */
 const JOBS_PER_COLLECTION = 100;
 
@@ -48,6 +54,9 @@ export class Batch {
   #printed: Promise<void> = Promise.resolve();
   /** The number of jobs that are printed but not yet in the log. */
   #unlogged = 0;
+  /** The number of submitted jobs that wait for a silent host. */
+  #stalled = 0;
+  #largestWindow = 0;
   #failure: { readonly error: unknown } | undefined;
   #wake = () => {};
 
@@ -62,12 +71,14 @@ export class Batch {
    */
   async run(): Promise<void> {
     const timer = this.#parts.buffering === 'job' ? undefined : setInterval(() => this.#follow(), FOLLOW_MS);
+    const recounts = setInterval(() => void this.#recount(), RECOUNT_MS);
     try {
       await this.#submitAll();
     } catch (error) {
       // Closing the input may have cut a row short.
       if (!this.#closed.signal.aborted) throw error;
     } finally {
+      clearInterval(recounts);
       await this.#until(() => this.#unprinted.size + this.#unlogged === 0);
       clearInterval(timer);
     }
@@ -86,9 +97,9 @@ export class Batch {
   }
 
   async #submitAll(): Promise<void> {
-    const { plan, progress, results, runner, window, delayMs } = this.#parts;
+    const { plan, progress, results, persistResult, runner, window, delayMs } = this.#parts;
     const { signal } = this.#closed;
-    const skip = (job: Job, exit: JobExit) => {
+    const skip = (job: Job, exit: HostedExit) => {
       progress.skipped(job, exit);
       results?.skip(job.seq, job.rows);
     };
@@ -99,18 +110,26 @@ export class Batch {
       // Jobs that end at once would keep the event loop in its poll phase, where it frees no handle and runs no timer.
       await new Promise((resolve) => setImmediate(resolve));
       if (signal.aborted) return;
-      this.#submit(job);
+      const directory = results && (await persistResult(() => results.claim(job.seq, job.rows)));
+      if (signal.aborted) return;
+      this.#submit(job, directory);
     }
+  }
+
+  async #recount(): Promise<void> {
+    this.#stalled = await this.#parts.runner.countStalled();
+    this.#wake();
   }
 
   #hasRoom(window: number): boolean {
     const backlog = this.#unprinted.size + this.#unlogged;
-    return this.#slots.size < window && backlog < Math.max(MAX_UNPRINTED, 1.5 * window);
+    this.#largestWindow = Math.max(this.#largestWindow, window);
+    const limit = Math.min(window + this.#stalled, this.#parts.isWindowStrict ? this.#largestWindow : Infinity);
+    return this.#slots.size < limit && backlog < Math.max(MAX_UNPRINTED, 1.5 * limit);
   }
 
-  #submit(job: Job): void {
-    const { plan, runner, results, keepOrder, tag, buffering } = this.#parts;
-    const directory = results?.claim(job.seq, job.rows);
+  #submit(job: Job, directory: readonly string[] | undefined): void {
+    const { plan, runner, keepOrder, tag, buffering } = this.#parts;
     const output = new JobOutput(tag ? `${job.args.join(' ')}\t` : '', buffering !== 'job');
     let slot = 1;
     while (this.#slots.has(slot)) slot++;
@@ -118,7 +137,14 @@ export class Batch {
     this.#unprinted.add(output);
     this.#collectGarbage();
     const ended = runner
-      .run({ argv: plan.template.argv({ ...job, slot }), seq: job.seq, slot, stdin: job.block, output })
+      .run({
+        argv: plan.template.argv({ ...job, slot }),
+        seq: job.seq,
+        command: job.command,
+        slot,
+        stdin: job.block,
+        output,
+      })
       .catch((error: unknown) => this.#fail(error))
       .then((attempt) => {
         job.block?.[Symbol.dispose]();
@@ -155,13 +181,15 @@ export class Batch {
     jobOutput: JobOutput,
     directory?: readonly string[],
   ): Promise<void> {
-    const { output, results } = this.#parts;
+    const { output, results, persistResult } = this.#parts;
     try {
       if (attempt === undefined || this.#failure !== undefined) return;
-      // A job that never started has no result, and its output is the reason.
-      if (directory === undefined || !attempt.started) await output.print(jobOutput);
-      else results?.save(directory, jobOutput.captures);
-      if (attempt.started) void this.#log({ ...job, ...attempt, outputBytes: jobOutput.captures[0]?.size ?? 0 });
+      // A job that was refused or lost has no result, and its stderr has the reason. `--resume` runs it again.
+      const hasResult = attempt.started && attempt.loss === undefined;
+      if (directory !== undefined && !hasResult) jobOutput.dropStdout();
+      if (directory === undefined || !hasResult) await output.print(jobOutput);
+      else await persistResult(() => results?.save(directory, jobOutput.captures));
+      if (hasResult) void this.#log({ ...job, ...attempt, outputBytes: jobOutput.captures[0]?.size ?? 0 });
     } catch (error) {
       this.#fail(error);
     } finally {

@@ -4,6 +4,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { textOf } from '../../../common/base/byte-text.ts';
 import { systemClock } from '../../../common/base/clock.ts';
+import { withoutControls } from '../../../common/base/controls.ts';
 import { EXIT } from '../../../common/base/errors.ts';
 import { pollUntil } from '../../../common/base/poll-until.ts';
 import type { Io } from '../../../common/cli/verb.ts';
@@ -19,7 +20,7 @@ import { readNeeds, runOptionsFor } from './job-needs.ts';
 import { exportedVariables, submissionVariables } from './job-variables.ts';
 import { IGNORED_OPTIONS, mergeOptions, SBATCH_OPTIONS, type SbatchOptions } from './sbatch-options.ts';
 import { defineSlurmCommand } from './slurm-command.ts';
-import { type Definition, type JobLaunch, readTasks } from './tasks.ts';
+import { type Definition, type JobLaunch, readTasks, troubleOf } from './tasks.ts';
 
 const POLL_INTERVAL_MS = 250;
 
@@ -113,9 +114,15 @@ function sharesOnePipe(): boolean {
 }
 
 /** Returns the highest exit status of the job's tasks. One that has failed in another way counts as 1. */
-async function waitFor(number: number, { signal }: Io): Promise<number> {
+async function waitFor(number: number, { signal, err }: Io): Promise<number> {
   using store = new Store();
-  const hasEnded = () => store.launchOf(number) === undefined;
+  const told = new Set<string | undefined>();
+  const hasEnded = () => {
+    const trouble = store.trouble ?? troubleOf(store, number);
+    if (trouble !== undefined && !told.has(trouble)) err(`sbatch: job ${number} waits: ${withoutControls(trouble)}`);
+    told.add(trouble);
+    return store.launchOf(number) === undefined;
+  };
   await pollUntil(hasEnded, { clock: systemClock(), intervalMs: POLL_INTERVAL_MS, signal });
   const tasks = readTasks(store, 'number = ?', number);
   return tasks.reduce((highest, { state, status }) => Math.max(highest, state === 'COMPLETED' ? 0 : status || 1), 0);

@@ -3,7 +3,7 @@ import { agentClient } from '../../client/agent-client.ts';
 import type { Store } from '../../client/store/store.ts';
 import { indexesText } from './array-indexes.ts';
 import { outcomeOf } from './dependency.ts';
-import { idText, type Task } from './tasks.ts';
+import { idText, type Task, troubleOf } from './tasks.ts';
 
 /** One task, or all pending tasks of an array. */
 export interface Line extends Task {
@@ -23,13 +23,15 @@ export async function linesOf(store: Store | undefined, tasks: readonly Task[], 
         .catch(() => [])
     : [];
   const hosts = new Map(jobs.map(({ pid, host }) => [pid, host]));
+  const storeTrouble = store?.trouble;
   const reasons = new Map<number, string>();
   const isFolded = ({ state, arrayIndex }: Task) => foldsArrays && state === 'PENDING' && arrayIndex !== null;
   const groups = Map.groupBy(tasks, (task) => (isFolded(task) ? -task.number : task.id));
   return [...groups.values()].map((group) => {
     const task = group[0] as Task;
     const { number, state, started, ended, pid, definition } = task;
-    if (state === 'PENDING' && !reasons.has(number)) reasons.set(number, pendingReason(store as Store, task));
+    if (state === 'PENDING' && !reasons.has(number))
+      reasons.set(number, pendingReason(store as Store, task, storeTrouble));
     const indexes = isFolded(task)
       ? indexesText(
           group.map(({ arrayIndex }) => arrayIndex ?? 0),
@@ -47,11 +49,15 @@ export async function linesOf(store: Store | undefined, tasks: readonly Task[], 
   });
 }
 
-function pendingReason(store: Store, { number, definition: { dependency, maxRunning = Infinity } }: Task): string {
+function pendingReason(
+  store: Store,
+  { number, definition: { dependency, maxRunning = Infinity } }: Task,
+  storeTrouble: string | undefined,
+): string {
   const outcome = outcomeOf(store, dependency);
   if (outcome !== 'met') return outcome === 'open' ? 'Dependency' : 'DependencyNeverSatisfied';
   const running = store.all("SELECT 1 FROM tasks WHERE number = ? AND state = 'RUNNING'", number).length;
-  return running >= maxRunning ? 'JobArrayTaskLimit' : 'Resources';
+  return running >= maxRunning ? 'JobArrayTaskLimit' : (storeTrouble ?? troubleOf(store, number) ?? 'Resources');
 }
 
 const twoDigits = (value: number) => `${value}`.padStart(2, '0');

@@ -102,6 +102,11 @@ export function readJobs(store: Store, condition: string, ...values: SQLInputVal
   return rows.map((row) => ({ ...row, definition: JSON.parse(row.definition) as Definition }));
 }
 
+/** Returns the trouble for which the pending tasks of a job wait, if there is one. */
+export function troubleOf(store: Store, number: number): string | undefined {
+  return store.all<{ reason: string }>('SELECT reason FROM waits WHERE number = ?', number)[0]?.reason;
+}
+
 /** Deletes the scripts and environments of the jobs whose tasks have all ended. */
 export function removeEndedLaunches(store: Store, numbers: Iterable<number>): void {
   const unfinished = "SELECT 1 FROM tasks WHERE number = ? AND state IN ('PENDING', 'RUNNING', 'COMPLETING') LIMIT 1";

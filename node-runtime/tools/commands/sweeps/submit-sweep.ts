@@ -17,13 +17,25 @@ import { JobLog } from '../batch/job-log.ts';
 import { type BatchRequest, openBatch, readRequest, settingsOf, standardInput } from '../batch/open-batch.ts';
 import { pendingJobs } from '../batch/pending-jobs.ts';
 import { clusterPlace, type Place } from '../batch/place.ts';
+import { identityOf, type KnownDirectory } from './known-directory.ts';
+import { hasFittingMember } from './member-needs.ts';
+import { programsOf } from './program-versions.ts';
 import { checkIsText, ownSurroundings, type Surroundings } from './surroundings.ts';
 
 /** The row of a sweep in the table `launches`. */
 export interface SweepLaunch extends Surroundings {
   readonly request: BatchRequest;
-  /** The size of the job log at the submission. */
+  /** The size of the job log at the submission, or at the last `sweeps retry`. */
   readonly logBytes: number;
+  /** Missing in a sweep that version 1 of the store has taken. */
+  readonly known?: {
+    /** That of the working directory. */
+    readonly identity: string | undefined;
+    /** The directory above that of --results, if it existed. */
+    readonly results: KnownDirectory | undefined;
+    /** A member could have run its jobs. */
+    readonly hadMember: boolean;
+  };
 }
 
 /** A directory without a sweep is left over from an interrupted submission, unless it is newer than this or locked. */
@@ -65,25 +77,38 @@ async function addSweep(
   for (const name of OUTPUT_FILES) writeFileSync(path.join(directory, name), '');
   flushFile(directory);
   const mark: SweepMark = { lines: '', logBytes: log.size, outputBytes: [0, 0] };
-  const launch: SweepLaunch = { ...ownSurroundings(), request, logBytes: log.size };
+  const launch: SweepLaunch = { ...ownSurroundings(), request, logBytes: log.size, known: await knownOf(request) };
+  const line = textOf(command.join(' '));
+  const programs = programsOf(line, launch.env);
   const isLive = Number(options.ungroup || options['line-buffer']);
-  const row = [number, Date.now(), textOf(command.join(' ')), process.cwd(), joblog, isLive, total];
+  const row = [number, Date.now(), line, process.cwd(), joblog, isLive, total];
   await store.submit(() => {
     checkLogIsFree(store, joblog);
     store.run(
-      'INSERT INTO sweeps (number, submitted, command, directory, joblog, isLive, total, mark) VALUES (?,?,?,?,?,?,?,?)',
+      'INSERT INTO sweeps (number, submitted, command, directory, joblog, isLive, total, mark, programs) VALUES (?,?,?,?,?,?,?,?,?)',
       ...row,
       JSON.stringify(mark),
+      JSON.stringify(programs),
     );
     store.addLaunch(number, launch);
   });
+}
+
+async function knownOf(request: BatchRequest): Promise<NonNullable<SweepLaunch['known']>> {
+  const { results, runOptions } = settingsOf(request);
+  const parent = results === undefined ? '' : path.dirname(results);
+  return {
+    identity: identityOf('.'),
+    results: existsSync(parent) ? { path: parent, identity: identityOf(parent) } : undefined,
+    hadMember: hasFittingMember(await agentClient().nodes(), runOptions),
+  };
 }
 
 function resumes(options: BatchOptions): boolean {
   return options.resume || options['resume-failed'];
 }
 
-function checkLogIsFree(store: Store, joblog: string): void {
+export function checkLogIsFree(store: Store, joblog: string): void {
   const [other] = store.all<{ number: number }>('SELECT number FROM sweeps WHERE joblog = ? AND ended IS NULL', joblog);
   if (other !== undefined)
     throw new PlumpError('PLUMP_REFUSED', `sweep ${other.number} is using the job log ${joblog}`, {

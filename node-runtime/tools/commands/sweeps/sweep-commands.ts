@@ -12,6 +12,8 @@ import type { SweepView } from '../../../common/model/job/submission.ts';
 import { tableText } from '../../../common/terminal/table.ts';
 import { printOutput } from './follow-output.ts';
 import type { SweepLaunch } from './submit-sweep.ts';
+import { reopenSweep } from './retry-sweep.ts';
+import { editNotices, noticePrinter } from './sweep-notices.ts';
 
 const POLL_INTERVAL_MS = 250;
 /** A cancelled job gets 3 s to end. A sweep takes longer only if the agent is stopped or a host is silent. */
@@ -24,7 +26,9 @@ export function list(json: boolean, io: Io): number {
   else if (sweeps.length === 0) io.err("you have no sweeps; 'plumpos batch --detach' starts one");
   else {
     io.out(tableText([['SWEEP', 'STATE', 'DONE', 'FAILED', 'END', 'COMMAND'], ...sweeps.map(cellsOf)]));
-    for (const { number, text } of sweeps) if (text !== undefined) io.err(`sweep ${number}: ${withoutControls(text)}`);
+    for (const sweep of sweeps)
+      for (const text of [sweep.text, ...editNotices(sweep)])
+        if (text !== undefined) io.err(`sweep ${sweep.number}: ${withoutControls(text)}`);
   }
   return EXIT.done;
 }
@@ -32,19 +36,35 @@ export function list(json: boolean, io: Io): number {
 export async function output(words: readonly string[], follows: boolean, io: Io): Promise<number> {
   const [number = 0] = numbersOf(words);
   using store = storeWith([number]);
-  await printOutput(store, number, follows, io.signal);
+  await printOutput(store, number, follows, io);
   return EXIT.done;
 }
 
 export async function wait(words: readonly string[], json: boolean, io: Io): Promise<number> {
   const [number = 0] = numbersOf(words);
   using store = storeWith([number]);
-  await untilEnded(store, [number], io);
+  const printNotices = noticePrinter(store, io);
+  const hasEnded = () => {
+    const now = sweepRow(store, number);
+    printNotices(now);
+    return now.ended !== null;
+  };
+  await untilAll([number], hasEnded, io, Infinity);
   await untilEndCommandsHaveRun(store, [number], io);
   const row = sweepRow(store, number);
   if (row.text !== null) io.err(`plumpos: ${withoutControls(row.text)}`);
   if (json) io.out(`${JSON.stringify(sweepView(row))}\n`);
   return row.status ?? EXIT.failed;
+}
+
+export async function retry(words: readonly string[], io: Io): Promise<number> {
+  const [number = 0] = numbersOf(words);
+  using store = storeWith([number]);
+  // Its process outlives its end by a moment, or by the command of --on-end.
+  const isSettled = () => sweepRow(store, number).ended === null || store.launchOf(number) === undefined;
+  await untilAll([number], isSettled, io, CANCEL_TIMEOUT_MS);
+  if (!(await store.submit(() => reopenSweep(store, number)))) io.err(`all jobs of sweep ${number} have succeeded`);
+  return EXIT.done;
 }
 
 export async function cancel(words: readonly string[], io: Io): Promise<number> {
@@ -72,12 +92,15 @@ export async function remove(words: readonly string[], io: Io): Promise<number> 
   for (const number of numbers) {
     // The files go first, because a full disk has no room for the change of the database.
     rmSync(sweepDirectory(store, number), { recursive: true, force: true });
-    store.transaction(() => (store.run('DELETE FROM sweeps WHERE number = ?', number), store.removeLaunch(number)));
+    store.transaction(() => {
+      for (const table of ['sweeps', 'launches', 'endedLaunches', 'outputs'])
+        store.run(`DELETE FROM ${table} WHERE number = ?`, number);
+    });
   }
   return EXIT.done;
 }
 
-function untilEnded(store: Store, numbers: readonly number[], io: Io, timeoutMs = Infinity): Promise<boolean> {
+function untilEnded(store: Store, numbers: readonly number[], io: Io, timeoutMs: number): Promise<boolean> {
   return untilAll(numbers, (number) => sweepRow(store, number).ended !== null, io, timeoutMs);
 }
 

@@ -2,7 +2,8 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import type { Store } from '../../client/store/store.ts';
-import { sweepDirectory } from '../../client/store/sweep-rows.ts';
+import { sweepDirectory, sweepRow } from '../../client/store/sweep-rows.ts';
+import type { SweepLaunch } from './submit-sweep.ts';
 
 export interface SweepEnd {
   readonly state: 'done' | 'failed' | 'cancelled';
@@ -17,8 +18,15 @@ export function endSweep(store: Store, number: number, { state, status, text }: 
   store.run(sql, state, status, text ?? null, Date.now(), number);
 }
 
-/** Deletes the sweep's arguments and environment. No process is started for it afterwards. */
-export function removeLists(store: Store, number: number): void {
+/** Deletes the sweep's arguments and environment unless `sweeps retry` needs them. No process is started for it afterwards. */
+export function closeSweep(store: Store, number: number): void {
+  const { state, total, done, failed } = sweepRow(store, number);
+  const isComplete = state === 'done' && done - failed === total;
+  if (!isComplete && store.launchOf<SweepLaunch>(number)?.known !== undefined)
+    return store.transaction(() => {
+      store.run('REPLACE INTO endedLaunches SELECT * FROM launches WHERE number = ?', number);
+      store.removeLaunch(number);
+    });
   const directory = sweepDirectory(store, number);
   for (const name of existsSync(directory) ? readdirSync(directory) : [])
     if (name.startsWith('list-')) rmSync(path.join(directory, name));

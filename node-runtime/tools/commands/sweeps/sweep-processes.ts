@@ -10,9 +10,9 @@ import { OUTPUT_FILES, type SweepRow, sweepDirectory } from '../../client/store/
 import { tryLock } from '../../../system/linux/files/file-lock.ts';
 import { PLUMPOS } from '../../../system/linux/process/native-program.ts';
 import { INTERNAL_COMMANDS } from '../../../common/model/job/submission.ts';
-import { endSweep, removeLists } from './sweep-end.ts';
+import { closeSweep, endSweep } from './sweep-end.ts';
 
-/** Each takes the memory of a Node.js process. Sweeps that wait for a directory or a member do not count. */
+/** Each takes the memory of a Node.js process. Sweeps that wait for a trouble to pass do not count. */
 const MAX_RUNNING = 8;
 /** Home ends the jobs of a process that was killed within this time, so none runs beside its second try. */
 const RESTART_DELAY_MS = 5000;
@@ -55,7 +55,9 @@ export class SweepProcesses {
     const status = await this.#spawn(number).catch(messageOf);
     if (status === EXIT.done) return;
     const before = this.#failures.get(number);
-    const count = (before?.done === done ? before.count : 0) + Number(status !== EXIT.tryAgain);
+    const count =
+      (before?.done === done ? before.count : 0) +
+      Number(status !== EXIT.tryAgain && this.#store.trouble === undefined);
     this.#failures.set(number, { done, count });
     if (count >= MAX_FAILURES) this.#giveUp(number, `its process has failed ${count} times, last with ${status}`);
     await sleep(RESTART_DELAY_MS);
@@ -64,7 +66,8 @@ export class SweepProcesses {
   #giveUp(number: number, text: string): void {
     try {
       endSweep(this.#store, number, { state: 'failed', status: EXIT.failed, text });
-      removeLists(this.#store, number);
+      closeSweep(this.#store, number);
+      this.#failures.delete(number);
     } catch {
       // The disk is full, and the sweep is tried again.
     }

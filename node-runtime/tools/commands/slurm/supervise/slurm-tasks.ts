@@ -7,9 +7,11 @@ import { retryUntil } from '../../../../common/base/poll-until.ts';
 import type { Store } from '../../../client/store/store.ts';
 import { flushDisks } from '../../batch/flush-disks.ts';
 import { fittingJobs, type Place } from '../../batch/place.ts';
+import { OpenMembers } from '../../sweeps/member-needs.ts';
 import { awaitsMembers } from '../../sweeps/surroundings.ts';
 import { outcomeOf } from '../dependency.ts';
 import { cancelTasks, type Job, type JobLaunch, readJobs, readTasks, type Task, type TaskRow } from '../tasks.ts';
+import { JobTroubles } from './job-troubles.ts';
 import { removeAllScripts } from './task-files.ts';
 import { recordResult, recordStart, recoverTasks } from './task-records.ts';
 import { type Result, TaskRun } from './task-run.ts';
@@ -23,6 +25,7 @@ const needsOf = ({ definition }: Job): string => definition.runOptions.join(' ')
 export class SlurmTasks {
   readonly #store: Store;
   readonly #place: Place;
+  readonly #troubles: JobTroubles;
   /** By task id. A task stays here until its result is on record. */
   readonly #runs = new Map<number, TaskRun>();
   readonly #record = groupCommit<{ task: Task; result: Result }>((ends) => this.#commit(ends));
@@ -32,6 +35,8 @@ export class SlurmTasks {
   constructor(store: Store, place: Place) {
     this.#store = store;
     this.#place = place;
+    const onDue = () => (this.#version = undefined);
+    this.#troubles = new JobTroubles({ store, clock: systemClock({ unref: true }), members: new OpenMembers(), onDue });
     recoverTasks(store);
     removeAllScripts();
   }
@@ -63,11 +68,13 @@ export class SlurmTasks {
     const store = this.#store;
     const window = fittingJobs(this.#place) + 1;
     const waiting = [...this.#runs.values()].flatMap(({ hasStarted, task }) => (hasStarted ? [] : needsOf(task)));
-    for (const job of this.#openJobs()) {
+    const open = this.#openJobs();
+    this.#troubles.keepOnly(open);
+    for (const job of open) {
       const needs = needsOf(job);
       const alike = waiting.filter((other) => other === needs).length;
       const room = Math.min(window - alike, window + MAX_FURTHER_WAITING - waiting.length);
-      if (room <= 0) continue;
+      if (room <= 0 || this.#troubles.holds(job)) continue;
       const outcome = outcomeOf(store, job.definition.dependency);
       if (outcome === 'never' && job.definition.cancelsIfBlocked) {
         store.transaction(() => cancelTasks(store, readTasks(store, 'number = ?', job.number)));
@@ -101,9 +108,12 @@ export class SlurmTasks {
     const run = new TaskRun(task, launch, this.#place, (pid) => this.#recordStart(task, pid), previous);
     this.#runs.set(task.id, run);
     let result = await run.result;
-    if (result.wasRefused === true && awaitsMembers(task.submitted)) result = { state: 'PENDING' };
-    await this.#record({ task, result });
-    if (result.state === 'PENDING' && !run.isCancelled) await sleep(RETRY_DELAY_MS);
+    const isRefused = result.wasRefused === true;
+    if (run.hasStarted && !isRefused) this.#troubles.passed(task);
+    const isHeld = result.trouble !== undefined && this.#troubles.hold(task, result.trouble);
+    if (isHeld || (isRefused && awaitsMembers(task.submitted))) result = { state: 'PENDING' };
+    if (run.hasStarted || result.state !== 'PENDING') await this.#record({ task, result });
+    if (result.state === 'PENDING' && !run.isCancelled && !isHeld) await sleep(RETRY_DELAY_MS);
     this.#runs.delete(task.id);
     this.#version = undefined;
   }

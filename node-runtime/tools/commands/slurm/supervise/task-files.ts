@@ -15,6 +15,8 @@ import {
 import os from 'node:os';
 import path from 'node:path';
 import { PATHS } from '../../../../common/model/paths.ts';
+import { fullDiskAmong } from '../../../client/store/full-disk.ts';
+import { directoryTrouble } from '../../sweeps/known-directory.ts';
 import type { JobLaunch, Task } from '../tasks.ts';
 
 const { O_APPEND, O_CREAT, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
@@ -31,6 +33,25 @@ function scriptDirectory(): string {
 
 export function removeAllScripts(): void {
   for (const name of readdirSync(scriptDirectory())) rmSync(path.join(scriptDirectory(), name), { recursive: true });
+}
+
+/** Returns why the job's files cannot be used now, if that can pass. */
+export function filesTrouble(task: Task, { output, error }: JobLaunch): string | undefined {
+  const { directory } = task.definition;
+  const logs = [output, error].map((pattern) => path.dirname(path.resolve(directory, fileName(pattern, task))));
+  return directoryTrouble({ path: directory }) ?? fullDiskAmong([...new Set(logs)]);
+}
+
+/** Adds a line to the stderr of a job that has no deputy any more, if that file is still there. */
+export function noteInLog(task: Task, launch: JobLaunch | undefined, text: string): void {
+  if (launch === undefined) return;
+  using cleanUp = new DisposableStack();
+  try {
+    const file = path.resolve(task.definition.directory, fileName(launch.error, task));
+    writeSync(cleanUp.adopt(openSync(file, OUTPUT_FLAGS & ~O_CREAT), closeSync), `plumpos: ${text}\n`);
+  } catch {
+    // The job's state has the result too.
+  }
 }
 
 export class TaskFiles implements Disposable {

@@ -1,7 +1,8 @@
 // The supervisor's writes to the table `tasks`.
 import type { Store } from '../../../client/store/store.ts';
-import { readTasks, removeEndedLaunches, type Task } from '../tasks.ts';
-import { HOME_DOWN, type Result } from './task-run.ts';
+import { type JobLaunch, readTasks, removeEndedLaunches, type Task } from '../tasks.ts';
+import { noteInLog } from './task-files.ts';
+import { HOME_DOWN, lossNotice, type Result } from './task-run.ts';
 
 /** Slurm's default MaxBatchRequeue. */
 const MAX_RESTARTS = 5;
@@ -30,7 +31,11 @@ export function recordResult(store: Store, { id, number, restarts, definition }:
 /** Ends or requeues the tasks that were running when the previous supervisor ended, and forgets old jobs. */
 export function recoverTasks(store: Store): void {
   store.transaction(() => {
-    for (const task of readTasks(store, 'ended IS NULL AND started IS NOT NULL')) recordResult(store, task, HOME_DOWN);
+    store.run('DELETE FROM waits');
+    for (const task of readTasks(store, 'ended IS NULL AND started IS NOT NULL')) {
+      noteInLog(task, store.launchOf<JobLaunch>(task.number), lossNotice(task));
+      recordResult(store, task, HOME_DOWN);
+    }
     // A job that is still waiting may depend on an old one.
     if (store.all('SELECT 1 FROM tasks WHERE ended IS NULL LIMIT 1').length > 0) return;
     const old = 'SELECT number FROM jobs WHERE submitted < ?1 EXCEPT SELECT number FROM tasks WHERE ended >= ?1';

@@ -2,13 +2,14 @@
 import os from 'node:os';
 import { messageOf } from '../../../../common/base/errors.ts';
 import type { JobView } from '../../../../common/model/job/job.ts';
+import { lacksSpace } from '../../../client/store/full-disk.ts';
 import { Deputy } from '../../batch/deputy.ts';
-import { type FinalView, finalView, wasRefused } from '../../batch/final-view.ts';
+import { type FinalView, finalView, wasLost, wasRefused } from '../../batch/final-view.ts';
 import { hasFailed, PLUMPOS_FAILED } from '../../batch/job-log.ts';
 import type { Place } from '../../batch/place.ts';
 import { taskVariables } from '../job-variables.ts';
 import { idText, type JobLaunch, type State, type Task, type TaskRow } from '../tasks.ts';
-import { TaskFiles } from './task-files.ts';
+import { filesTrouble, TaskFiles } from './task-files.ts';
 
 /** The time between SIGTERM and SIGKILL, which is Slurm's default KillWait. */
 const KILL_WAIT_MS = 30_000;
@@ -21,11 +22,20 @@ export interface Result
   readonly state: State;
   /** The program has certainly not run. */
   readonly wasRefused?: boolean;
-  /** Its host or its home has gone down, so --requeue applies. */
+  /** Why it was refused, if that can pass. */
+  readonly trouble?: string | undefined;
+  /** Its host or its home has gone down, or its output has met a full disk, so --requeue applies. */
   readonly isLost?: boolean;
 }
 
 export const HOME_DOWN: Result = { state: 'FAILED', status: PLUMPOS_FAILED, reason: 'NodeDown', isLost: true };
+
+export function lossNotice(task: Task): string {
+  const advice = task.definition.requeues
+    ? '--requeue starts it again up to five times'
+    : 'with sbatch --requeue it would start again';
+  return `job ${idText(task)} was lost; ${advice}`;
+}
 
 type Exit = Awaited<Deputy['exit']>;
 
@@ -52,8 +62,9 @@ export class TaskRun {
     this.task = task;
     this.#launch = launch;
     this.result = this.#run(place, recordStart, previous?.entered).catch((error: unknown): Result => {
-      const reason = `JobLaunchFailure: ${messageOf(error)}`;
-      return { state: 'FAILED', status: PLUMPOS_FAILED, reason, wasRefused: this.#startedAt === undefined };
+      const failure = launchFailure(messageOf(error));
+      if (this.#startedAt !== undefined) return { ...failure, wasRefused: false };
+      return { ...failure, trouble: lacksSpace(error) ? messageOf(error) : filesTrouble(task, launch) };
     });
     this.entered = Promise.race([this.#entered.promise, this.result]);
   }
@@ -93,34 +104,50 @@ export class TaskRun {
     if (this.#endedAs !== undefined) return { state: 'PENDING' };
     const [task, { args, appends, umask }] = [this.task, this.#launch];
     const { directory, runOptions } = task.definition;
+    const trouble = filesTrouble(task, this.#launch);
+    if (trouble !== undefined) return { ...launchFailure(trouble), trouble };
     // Nothing else runs between this call and the start of the deputy, which inherits the mask.
     process.umask(umask);
     using files = (this.#files = new TaskFiles(task, this.#launch));
     const confirm = () => {
-      if (this.#endedAs !== undefined || !files.areCurrent() || !recordStart(deputy.pid)) return false;
+      const hasFiles = files.areCurrent() && filesTrouble(task, this.#launch) === undefined;
+      if (this.#endedAs !== undefined || !hasFiles || !recordStart(deputy.pid)) return false;
       this.#startedAt = performance.now();
       if (!appends) files.truncateOutput();
       return true;
     };
     const env = { ...this.#launch.env, ...taskVariables(task), PWD: directory, PLUMPOS_PARENT: `${process.pid}` };
-    const options = { place, cwd: directory, signalsGroup: true, confirm, onEntered: this.#entered.resolve };
+    const options = {
+      place,
+      task: { array: task.number, key: `${task.id}` },
+      onWarning: (text: string) => files.note(`warning: ${text}`),
+      cwd: directory,
+      signalsGroup: true,
+      confirm,
+      onEntered: this.#entered.resolve,
+    };
     const deputy = (this.#deputy = new Deputy([...runOptions, '--', files.script, ...args], env, files.stdio, options));
     const entryTimer = setTimeout(this.#entered.resolve, MAX_ENTRY_MS);
     const exit = await deputy.exit.finally(() => clearTimeout(entryTimer));
     this.#hasExited = true;
-    for (const warning of exit.warnings) files.note(`warning: ${warning}`);
     const view = await finalView(place, deputy.pid, () => false);
     // As in Slurm, the processes that the script leaves behind end with it.
     if (typeof view === 'object' && view.state !== 'ended')
       await place.jobs?.signal(deputy.pid, os.constants.signals.SIGKILL).catch(() => {});
-    return this.#resultOf(exit, view);
+    const result = this.#resultOf(exit, view);
+    if (result.isLost === true) files.note(lossNotice(task));
+    if (exit.trouble !== undefined && result.trouble === undefined) files.note(exit.trouble);
+    return result;
   }
 
   #resultOf(exit: Exit, view: FinalView): Result {
     const { status, signal, totals, isHomeGone } = exit;
     if (this.#startedAt === undefined && (isHomeGone || signal !== 0)) return { state: 'PENDING' };
-    if (this.#startedAt === undefined || wasRefused(exit, view))
-      return { state: 'FAILED', status, reason: 'JobLaunchFailure', wasRefused: true };
+    if (this.#startedAt === undefined || wasRefused(exit, view)) {
+      const trouble =
+        exit.trouble === undefined ? filesTrouble(this.task, this.#launch) : `ReqNodeNotAvail, ${exit.trouble}`;
+      return { ...launchFailure(exit.trouble), status, trouble };
+    }
     const job: Partial<JobView> = typeof view === 'object' ? view : {};
     const usage = { cpuMs: totals?.cpuMs ?? job.cpuMs ?? null, peakBytes: totals?.peakBytes ?? job.peakBytes ?? null };
     const facts = { status, signal, host: job.host ?? null, ...usage };
@@ -129,8 +156,17 @@ export class TaskRun {
     if (isHomeGone) return { ...facts, ...HOME_DOWN };
     if (job.cause === 'memory') return { ...facts, state: 'OUT_OF_MEMORY', reason: 'OutOfMemory' };
     if (!hasFailed(exit)) return { ...facts, state: 'COMPLETED' };
-    if (job.cause === 'lost' && status === PLUMPOS_FAILED)
-      return { ...facts, state: 'NODE_FAIL', reason: 'NodeDown', isLost: true };
-    return { ...facts, state: 'FAILED', reason: signal === 0 ? 'NonZeroExitCode' : 'RaisedSignal' };
+    if (wasLost(exit, view)) return { ...facts, state: 'NODE_FAIL', reason: 'NodeDown', isLost: true };
+    return {
+      ...facts,
+      state: 'FAILED',
+      reason: signal === 0 ? 'NonZeroExitCode' : 'RaisedSignal',
+      isLost: exit.fullFile !== undefined,
+    };
   }
+}
+
+function launchFailure(cause: string | undefined): Result {
+  const reason = cause === undefined ? 'JobLaunchFailure' : `JobLaunchFailure: ${cause}`;
+  return { state: 'FAILED', status: PLUMPOS_FAILED, reason, wasRefused: true };
 }

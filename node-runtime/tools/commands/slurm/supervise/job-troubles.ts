@@ -1,0 +1,78 @@
+// Holds back the Slurm jobs that have met a trouble that can pass, and stores the reason for squeue.
+import { type Clock, sleep } from '../../../../common/base/clock.ts';
+import type { Store } from '../../../client/store/store.ts';
+import type { OpenMembers } from '../../sweeps/member-needs.ts';
+import { WaitLimit } from '../../sweeps/wait-limit.ts';
+import type { Job } from '../tasks.ts';
+
+const RETRY_DELAY_MS = 5000;
+/** A reason is shown for this long after the job was submitted again, which usually brings the same one. */
+const SHOWN_MS = 2000;
+
+interface Deps {
+  readonly store: Store;
+  readonly clock: Clock;
+  readonly members: Pick<OpenMembers, 'canTake'>;
+  /** Called when a job may be submitted again. */
+  onDue(): void;
+}
+
+/** The tasks of an array wait together. They have no deputies meanwhile, so they take no other job's place. */
+export class JobTroubles {
+  readonly #deps: Deps;
+  /** By job number. */
+  readonly #limits = new Map<number, WaitLimit>();
+  readonly #held = new Set<number>();
+
+  constructor(deps: Deps) {
+    this.#deps = deps;
+  }
+
+  holds({ number }: Job): boolean {
+    return this.#held.has(number);
+  }
+
+  /** Returns false if the job has waited long enough, and must fail. */
+  hold(job: Job, reason: string): boolean {
+    const limit = this.#limits.get(job.number) ?? new WaitLimit(this.#deps.clock);
+    this.#limits.set(job.number, limit);
+    if (!limit.allowsMore()) return false;
+    if (!this.holds(job)) void this.#wait(job, reason, limit);
+    return true;
+  }
+
+  /** A task has run, so a later trouble gets the whole time again. */
+  passed({ number }: Job): void {
+    this.#limits.delete(number);
+  }
+
+  /** Forgets the jobs that have ended or were cancelled. */
+  keepOnly(open: readonly Job[]): void {
+    const numbers = new Set(open.map(({ number }) => number));
+    for (const number of this.#limits.keys()) if (!numbers.has(number)) this.#limits.delete(number);
+  }
+
+  async #wait({ number, definition }: Job, reason: string, limit: WaitLimit): Promise<void> {
+    const { clock, members, onDue } = this.#deps;
+    this.#held.add(number);
+    this.#write(
+      'INSERT INTO waits VALUES (?1, ?2) ON CONFLICT DO UPDATE SET reason = ?2 WHERE reason != ?2',
+      number,
+      reason,
+    );
+    do await sleep(clock, RETRY_DELAY_MS);
+    while (this.#limits.has(number) && limit.allowsMore() && !(await members.canTake(definition.runOptions)));
+    this.#held.delete(number);
+    onDue();
+    await sleep(clock, SHOWN_MS);
+    if (!this.#held.has(number)) this.#write('DELETE FROM waits WHERE number = ?', number);
+  }
+
+  #write(sql: string, ...values: (string | number)[]): void {
+    try {
+      this.#deps.store.run(sql, ...values);
+    } catch {
+      // The store's disk is full, which squeue finds out by itself.
+    }
+  }
+}

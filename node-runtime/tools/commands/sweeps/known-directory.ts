@@ -1,0 +1,72 @@
+// Recognises a directory of a sweep, so that the sweep never continues in another one of the same name.
+import { readlinkSync, statfsSync, statSync } from 'node:fs';
+import { messageOf } from '../../../common/base/errors.ts';
+
+/** The magic numbers of ext2 to ext4, XFS, Btrfs, F2FS, ZFS and bcachefs, which store inode numbers on the disk. */
+const LASTING_INODES = new Set([0xef53, 0x5846_5342, 0x9123_683e, 0xf2f5_2010, 0x2fc1_2fc1, 0xca45_1a4e]);
+
+export interface KnownDirectory {
+  readonly path: string;
+  /** Missing if its file system has none that outlasts a reboot. */
+  readonly identity?: string | undefined;
+}
+
+/** A device's number can change with each mount. An inode's number is reused, so its time of birth is added. */
+export function identityOf(directory: string): string | undefined {
+  if (!LASTING_INODES.has(statfsSync(directory).type)) return undefined;
+  const { ino, birthtimeNs } = statSync(directory, { bigint: true });
+  return `${ino}-${birthtimeNs}`;
+}
+
+/** Returns why the path does not lead to the directory, if it does not. */
+export function directoryTrouble({ path, identity }: KnownDirectory, reachedAs = path): string | undefined {
+  try {
+    const found = identityOf(reachedAs);
+    return identity === undefined || found === identity
+      ? undefined
+      : `${path} is another directory than at the submission; give the first one its name back`;
+  } catch (error) {
+    return troubleOf(path, error);
+  }
+}
+
+/** Keeps this process in the sweep's directory, whatever name that gets meanwhile. */
+export class WorkingDirectory {
+  readonly #known: KnownDirectory;
+  #isEntered = false;
+
+  constructor(known: KnownDirectory) {
+    this.#known = known;
+  }
+
+  /** Returns why the directory cannot be used now, if it cannot. */
+  enter(): string | undefined {
+    if (this.#isEntered && hasName()) return undefined;
+    this.#isEntered = false;
+    try {
+      process.chdir(this.#known.path);
+    } catch (error) {
+      return troubleOf(this.#known.path, error);
+    }
+    const trouble = directoryTrouble(this.#known, '.');
+    this.#isEntered = trouble === undefined;
+    if (trouble !== undefined) process.chdir('/');
+    return trouble;
+  }
+}
+
+/** False once the working directory is deleted, unmounted or hidden by a mount. Jobs reach it by its name. */
+function hasName(): boolean {
+  try {
+    const [held, named] = ['.', readlinkSync('/proc/self/cwd', 'buffer')].map((path) =>
+      statSync(path, { bigint: true }),
+    );
+    return held?.dev === named?.dev && held?.ino === named?.ino;
+  } catch {
+    return false;
+  }
+}
+
+function troubleOf(path: string, error: unknown): string {
+  return (error as NodeJS.ErrnoException).code === 'ENOENT' ? `the directory ${path} does not exist` : messageOf(error);
+}

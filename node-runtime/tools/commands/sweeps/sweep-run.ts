@@ -1,0 +1,203 @@
+// Runs the batch of a sweep from its last commit, and keeps its row in the store up to date.
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import { systemClock } from '../../../common/base/clock.ts';
+import { ERROR_CODES, EXIT, messageOf, PlumpError } from '../../../common/base/errors.ts';
+import { parseOptions } from '../../../common/cli/options.ts';
+import { processIo } from '../../../common/cli/process-io.ts';
+import type { Io } from '../../../common/cli/verb.ts';
+import { fullDiskAmong, lacksSpace } from '../../client/store/full-disk.ts';
+import type { Store } from '../../client/store/store.ts';
+import { programsIn, type SweepRow, sweepRow } from '../../client/store/sweep-rows.ts';
+import { BATCH_OPTIONS } from '../batch/batch-options.ts';
+import type { Detachment, JobWaits, Persist } from '../batch/detachment.ts';
+import { executeBatch } from '../batch/execute-batch.ts';
+import { JobLog } from '../batch/job-log.ts';
+import { HomeGoneError } from '../batch/job-runner.ts';
+import { type BatchRequest, openBatch, type Settings, settingsOf } from '../batch/open-batch.ts';
+import { clusterPlace, type Place } from '../batch/place.ts';
+import { Progress } from '../batch/progress.ts';
+import { directoryTrouble, type WorkingDirectory } from './known-directory.ts';
+import { OpenMembers } from './member-needs.ts';
+import { ProgramVersions } from './program-versions.ts';
+import type { SweepLaunch } from './submit-sweep.ts';
+import { awaitsMembers } from './surroundings.ts';
+import { commitsOf, outputStream, restoreLog, restoreOutput } from './sweep-commits.ts';
+import type { SweepEnd } from './sweep-end.ts';
+import { SweepWaits } from './sweep-waits.ts';
+
+const POLL_INTERVAL_MS = 500;
+const CANCELLED: SweepEnd = { state: 'cancelled', status: ERROR_CODES.PLUMP_STOPPED };
+
+export class SweepRun {
+  readonly #store: Store;
+  readonly #row: SweepRow;
+  readonly #launch: SweepLaunch;
+  readonly #directory: WorkingDirectory;
+  readonly #versions: ProgramVersions;
+  readonly #members = new OpenMembers();
+  readonly #stop = new AbortController();
+  readonly #waits = new SweepWaits(systemClock(), this.#stop.signal);
+  readonly #persist: Persist = (write) => this.#waits.persist(write);
+  readonly #stderr = outputStream(2, this.#persist);
+  /** A member that can run its jobs has been seen, so it may return. */
+  #hadMember: boolean;
+  #isCancelled = false;
+  /** Set once the jobs run. */
+  #batch: { readonly progress: Progress; readonly begun: number } | undefined;
+  #reported = '';
+
+  constructor(store: Store, row: SweepRow, launch: SweepLaunch, directory: WorkingDirectory) {
+    this.#store = store;
+    this.#row = row;
+    this.#launch = launch;
+    this.#directory = directory;
+    this.#versions = new ProgramVersions(programsIn(row));
+    this.#hadMember = launch.known?.hadMember ?? true;
+  }
+
+  /** Returns undefined if the sweep must continue later. */
+  async run(): Promise<SweepEnd | undefined> {
+    const own = processIo();
+    own.signal.addEventListener('abort', () => this.#stop.abort());
+    const io = { ...own, err: (line: string) => void this.#stderr.write(`${line}\n`), signal: this.#stop.signal };
+    const timer = setInterval(() => this.#poll(), POLL_INTERVAL_MS);
+    try {
+      this.#poll();
+      const status = await this.#executeWhenDiskAllows(io);
+      return { state: status === EXIT.done ? 'done' : 'failed', status };
+    } catch (error) {
+      if (this.#isCancelled) return CANCELLED;
+      if (io.signal.aborted || error instanceof HomeGoneError) return undefined;
+      io.err(`plumpos: ${messageOf(error)}`);
+      return { state: 'failed', status: error instanceof PlumpError ? error.exitCode : 1, text: messageOf(error) };
+    } finally {
+      await new Promise((written) => this.#stderr.write('', written));
+      clearInterval(timer);
+      this.#poll();
+    }
+  }
+
+  /** A write that cannot be repeated in its place, such as a block of --pipe, sends the sweep back to its last commit. */
+  async #executeWhenDiskAllows(io: Io): Promise<number> {
+    using wait = this.#waits.begin();
+    for (; ; wait.hide())
+      try {
+        return await this.#execute(io);
+      } catch (error) {
+        if (!lacksSpace(error)) throw error;
+        await wait.pause(messageOf(error));
+        await wait.during(() => this.#store.trouble);
+      }
+  }
+
+  async #execute(io: Io): Promise<number> {
+    const row = sweepRow(this.#store, this.#row.number);
+    const request = requestOf(this.#launch);
+    restoreOutput(row);
+    const place = await this.#untilReady(request);
+    restoreLog(row);
+    using batch = await openBatch(request, place, io);
+    await using log = await JobLog.open(row.joblog, 'keep', this.#launch.logBytes);
+    const progress = new Progress(batch.settings.halt);
+    this.#batch = { progress, begun: performance.now() };
+    this.#poll();
+    return await executeBatch(batch, { log, progress, detached: this.#detachment(batch.settings) }, io);
+  }
+
+  /** After a boot, the user's disk may not be mounted yet, and the members that she has named may be off. */
+  async #untilReady(request: BatchRequest): Promise<Place> {
+    using limited = this.#waits.begin();
+    for (; ; limited.hide()) {
+      this.#stop.signal.throwIfAborted();
+      // Each round begins this wait anew.
+      using endless = this.#waits.begin();
+      const trouble = this.#directory.enter() ?? directoryTrouble({ path: path.dirname(this.#row.joblog) });
+      const found = trouble ?? (await clusterPlace(settingsOf(request)).catch(messageOf));
+      if (typeof found !== 'string') return found;
+      const { directory } = this.#row;
+      const isReplaced =
+        existsSync(directory) &&
+        directoryTrouble({ path: directory, identity: this.#launch.known?.identity }) !== undefined;
+      await (isReplaced ? limited : endless).pause(found);
+    }
+  }
+
+  #detachment(settings: Settings): Detachment {
+    const { known } = this.#launch;
+    const { number, isLive } = this.#row;
+    const hasPieces = known !== undefined && isLive === 0 && settings.results === undefined;
+    const order = settings['keep-order'] ? 'seq' : 'start';
+    const resultsTrouble = () => this.#directory.enter() ?? (known?.results && directoryTrouble(known.results));
+    return {
+      stdout: outputStream(1, this.#persist),
+      stderr: this.#stderr,
+      beginCommit: commitsOf(this.#store, number, this.#versions, hasPieces ? order : undefined),
+      persist: this.#persist,
+      persistResult: (write) => this.#waits.persist(write, resultsTrouble),
+      waitsOf: (seq, stop) => this.#waitsOf(seq, stop, settings.runOptions),
+    };
+  }
+
+  #waitsOf(seq: number, stop: AbortSignal, runOptions: readonly string[]): JobWaits {
+    const wait = this.#waits.begin(stop);
+    return {
+      untilReady: async (directories) => {
+        await wait.during(() => this.#directory.enter() ?? fullDiskAmong(directories));
+        wait.hide();
+      },
+      afterRefusal: async (trouble) => {
+        if (trouble !== undefined && this.#hadMember) {
+          do await wait.pause(`no member can take its jobs now: ${trouble}`);
+          while (!(await this.#members.canTake(runOptions)));
+          return true;
+        }
+        const reason =
+          this.#directory.enter() ?? (awaitsMembers(this.#row.submitted) ? 'this PC has just booted' : undefined);
+        if (reason !== undefined) await wait.pause(reason);
+        return reason !== undefined;
+      },
+      started: () => {
+        this.#hadMember = true;
+        this.#waits.running.add(seq);
+        this.#versions.check(seq);
+      },
+      ended: () => void this.#waits.running.delete(seq),
+      [Symbol.dispose]: wait.hide,
+    };
+  }
+
+  #poll(): void {
+    // The store disappears when the head leaves its cluster.
+    if (!existsSync(this.#store.directory)) return this.#stop.abort();
+    try {
+      this.#isCancelled = sweepRow(this.#store, this.#row.number).isCancelled === 1;
+      if (this.#isCancelled) this.#stop.abort();
+      this.#report();
+    } catch {
+      // The next commit fails for the same reason.
+    }
+  }
+
+  #report(): void {
+    const [batch, { reason }] = [this.#batch, this.#waits];
+    if (batch === undefined && reason === undefined) return;
+    const { done, failed } = batch?.progress.counts ?? this.#row;
+    const state = reason === undefined ? 'running' : 'waiting';
+    const values = [state, reason ?? null, done, failed, JSON.stringify(this.#versions.programs)];
+    if (values.join() === this.#reported) return;
+    const remainingMs = batch?.progress.remainingMs(this.#row.total, performance.now() - batch.begun);
+    const end = remainingMs === undefined || reason !== undefined ? null : Math.round(Date.now() + remainingMs);
+    const sql =
+      'UPDATE sweeps SET state = ?, text = ?, done = ?, failed = ?, programs = ?, expectedEnd = ? WHERE number = ?';
+    this.#store.run(sql, ...values, end, this.#row.number);
+    this.#reported = values.join();
+  }
+}
+
+/** An earlier release may have stored the request, without the newer options and with 1 for a missing --retries. */
+export function requestOf({ request, known }: SweepLaunch): BatchRequest {
+  const { values } = parseOptions(BATCH_OPTIONS, [], { env: {}, config: {} });
+  const hasOldDefault = known === undefined && request.options.retries === 1;
+  return { ...request, options: { ...values, ...request.options, ...(hasOldDefault && { retries: undefined }) } };
+}
