@@ -70,7 +70,6 @@ export async function runProgram(
   for (const remark of remarksOn(request, followed, unfollowed)) say('note', remark);
   const { memoryBytes, nomig, cpuBaseline, sameCpu, hints, publish } = request;
   const lostTtlMs = request.lostTtlMs ?? deps.settings.lostTtlMs;
-  const env = withoutBatchTask(request.program.env);
   const cores = request.cores === undefined ? {} : { cores: request.cores };
   const options = { where, nomig, cpuBaseline, sameCpu, hints, memoryBytes, lostTtlMs, publish, ...request.recovery };
   return startAsAtHome(deps, request, { followed, unfollowed }, say, {
@@ -83,8 +82,7 @@ export async function runProgram(
       ...(deps.capture !== undefined && deps.capture.parent > 1 && { parent: deps.capture.parent }),
       hostName: request.hostName ?? deps.hostName,
       cwd,
-      env,
-      ...namesFor(env),
+      ...withHomeNames(withoutBatchTask(request.program.env)),
       mounts: mounts.slice(0, MAX_MOUNTS),
       limits: limitsOf(request),
       ...cores,
@@ -204,11 +202,11 @@ function permittedScheduling(
 }
 
 /** Makes the job resolve host names as programs at home do, on whichever member it runs. */
-function namesFor(env: readonly string[]): Partial<JobSpec> {
+function withHomeNames(env: readonly string[]): Partial<JobSpec> {
   const { ownResolver, search } = homeNames();
-  if (!ownResolver) return {};
+  if (!ownResolver) return { env };
   const keepsEnv = search === undefined || env.some((entry) => entry.startsWith('LOCALDOMAIN='));
-  return { ownResolver, ...(keepsEnv ? {} : { env: [...env, `LOCALDOMAIN=${search}`] }) };
+  return { ownResolver, env: keepsEnv ? env : [...env, `LOCALDOMAIN=${search}`] };
 }
 
 /** @throws PlumpError PLUMP_USAGE if the mask allows no member */
