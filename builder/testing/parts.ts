@@ -64,6 +64,8 @@ const SLOW_PARTS: readonly Part[] = [
   part('workflows', 'cluster', 'Snakemake, ninja, pytest, R and Dask use the nodes (needs root)'),
   part('many-jobs', 'cluster', 'one home runs 2,000 jobs at once (needs root)'),
   part('room', 'cluster', '50 native members run 2,000 jobs through faults (needs root)'),
+  part('night', 'cluster', 'a sweep of 500 jobs outlives power cuts, a full disk and a broken PC (needs root)'),
+  part('waits', 'cluster', 'detached work waits for members, space and its own directory; sweeps retry'),
   part('fuzz', 'fuzz', 'the fuzz tests with a fresh seed'),
   part('serve-network', 'integration', 'serve beside firewalls, routers and other DHCP clients'),
   part('sanitizers', 'integration', 'the C programs and the engine under ASan and UBSan'),

@@ -213,5 +213,6 @@ test.serial('a job that loses its host fails, and one with --requeue starts agai
   await sh.until('cat lost requeued | xargs', 'run run');
   for (const action of ['kill', 'start']) await Promise.all(NODES.map((name) => lab.ok(action, name)));
   await sh.until(resultOf(ids), 'NODE_FAIL|125:0 COMPLETED|0:0');
+  t.regex(await sh('cat lost'), /was lost; with sbatch --requeue it would start again/);
   t.is(await sh('grep ^run requeued | xargs'), 'run run 1');
 });

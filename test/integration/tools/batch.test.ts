@@ -42,11 +42,11 @@ test.serial('failures are listed, and the status says whether some or all jobs f
   t.deepEqual(await run("plumpos batch -j1 'exit {}' ::: 0 7"), [
     3,
     '',
-    'plumpos batch: 1 of 2 jobs failed:\n  job 2, status 7: exit 7\n',
+    'plumpos batch: 1 of 2 jobs failed:\n  job 2, status 7 on here: exit 7\n',
   ]);
   const [status, , said] = await run('plumpos batch no-such-program ::: a');
   t.is(status, 1);
-  t.regex(said, /job 1, status 127: no-such-program a/);
+  t.regex(said, /job 1, status 127 on here: no-such-program a/);
 });
 
 test.serial('--retries is the total number of tries, and only the last one prints', async (t) => {
@@ -126,7 +126,7 @@ test.serial('--timeout ends a job with its children, and does not count the time
     `plumpos batch --timeout 4 ${job} '# {}' ::: 1 2; plumpos ps --json`,
   );
   t.deepEqual([status, String(stdout)], [0, 'second\n[]\n']);
-  t.regex(stderr, /^plumpos batch: 1 of 2 jobs failed:\n {2}job \d, signal 15 after the timeout: /);
+  t.regex(stderr, /^plumpos batch: 1 of 2 jobs failed:\n {2}job \d, signal 15 after the timeout on here: /);
 });
 
 test.serial('a function that bash exported is a command, whatever SHELL is', async (t) => {
@@ -140,7 +140,7 @@ test.serial('--resume keeps earlier failures, and --resume-failed runs them agai
   const batch = (option: string) => run(`plumpos batch --joblog log ${option} test -e {} ::: . later`);
   await batch('');
   writeFileSync(file('later'), '');
-  t.regex((await batch('--resume')).join(' '), /^3 .*job 2, status 1 in an earlier run/s);
+  t.regex((await batch('--resume')).join(' '), /^3 .*job 2, status 1 in an earlier run on here: /s);
   t.deepEqual(await batch('--resume-failed'), [0, '', '']);
   t.deepEqual(await batch('--resume'), [0, '', '']);
 });
@@ -203,7 +203,7 @@ for (const [where, prefix] of [
   test.serial(`a command${where} that a real-time signal kills has failed`, async (t) => {
     const [status, , said] = await run(`${prefix}plumpos batch --joblog log 'kill -{} $$' ::: 40`);
     t.is(status, 1);
-    t.regex(said, /job 1, signal 40: /);
+    t.regex(said, prefix === '' ? /job 1, signal 40 on here: / : /job 1, signal 40: /);
   });
 
   test.serial(`a command${where} may leave a background process, which can go on writing`, async (t) => {

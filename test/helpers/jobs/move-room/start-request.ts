@@ -41,6 +41,7 @@ export interface Program {
   readonly sameCpu?: boolean;
   readonly isShell?: boolean;
   readonly batch?: string;
+  readonly task?: JobOptions['task'];
   readonly retryOf?: number;
   readonly mask?: JobMask;
   readonly architecture?: Omit<ProgramNeeds, 'where'>;
@@ -68,6 +69,7 @@ export function startRequest(
     sameCpu,
     isShell,
     batch,
+    task,
     retryOf,
     mask,
     architecture,
@@ -93,6 +95,7 @@ export function startRequest(
       ...(sameCpu && { sameCpu }),
       ...(isShell && { isShell }),
       ...(batch && { batch }),
+      ...(task && { task }),
       ...(cores && { cores }),
       ...(hints && { hints }),
       ...(mask && { mask }),
