@@ -20,7 +20,7 @@ import {
   type RunRequest,
 } from './wire/decode.ts';
 import { type Caller, callerOf } from './linux/caller.ts';
-import { NoMemberError } from '../../common/model/member/no-member.ts';
+import { mayPass } from '../../common/model/member/no-member.ts';
 import { batchTaskIn } from '../../common/model/job/batch-task.ts';
 
 export interface RunServerDeps {
@@ -155,12 +155,6 @@ async function serve(deps: RunServerDeps, socket: Socket, usage: Map<number, Usa
     if (isPassing) say('trouble', errorLine(error));
     socket.end(lineOf('fail', `${FAILURE_STATUS} ${isPassing ? '' : errorLine(error)}`));
   }
-}
-
-function mayPass(error: unknown): boolean {
-  return (
-    error instanceof NoMemberError || (error instanceof PlumpError && ['PLUMP_BUSY', 'PLUMP_DISK'].includes(error.code))
-  );
 }
 
 function lineOf(kind: string, text: string): string {

@@ -30,7 +30,8 @@ export function wasLost(exit: JobExit & DeputyReport, view: FinalView): boolean 
 }
 
 /** Whether no member has taken the job, so that its program has certainly not run. */
-export function wasRefused(exit: JobExit & Pick<DeputyReport, 'started'>, view: FinalView): boolean {
-  const isUnstarted = view === 'none' || (typeof view === 'object' && view.cause === 'unstarted');
+export function wasRefused(exit: JobExit & DeputyReport, view: FinalView): boolean {
+  const isUnstarted =
+    typeof view === 'object' ? view.cause === 'unstarted' : view === 'none' || exit.trouble !== undefined;
   return !exit.started && exit.status === PLUMPOS_FAILED && isUnstarted;
 }

@@ -1,5 +1,6 @@
 // Takes a job that has left the queue to the running state, and cleans up if that fails.
 import { messageOf, PlumpError } from '../../../../common/base/errors.ts';
+import { mayPass } from '../../../../common/model/member/no-member.ts';
 import type { Job } from '../../../job/core/job.ts';
 import { hasEnded } from '../../../job/core/job-state.ts';
 import { FairSemaphore } from './fair-semaphore.ts';
@@ -90,7 +91,10 @@ export class Launcher {
       const next = home.table.get(job.id);
       if (next !== undefined && next !== job && !hasEnded(next)) return { job: next };
       await home.ending.fail(job, messageOf(error));
-      throw error;
+      // A job that has a host may have run, so its parent must not submit it again unasked.
+      throw job.generation > 0 && mayPass(error)
+        ? new PlumpError('PLUMP_REFUSED', messageOf(error), { cause: error })
+        : error;
     } finally {
       withdrawn?.removeEventListener('abort', withdraw);
     }

@@ -1,6 +1,6 @@
 // The masks of `--only` and `--not`.
 import test from 'ava';
-import { checkMask, maskAllows, maskOf, maskOfNames, maskText } from '#runtime/jobs/home/core/job-mask.ts';
+import { checkMask, maskAllows, maskOf, maskOfBatch, maskOfNames, maskText } from '#runtime/jobs/home/core/job-mask.ts';
 import { NO_MASK } from '#runtime/common/model/job/job-mask.ts';
 import { memberEntry } from '../../../../helpers/network/member-room.ts';
 
@@ -46,4 +46,21 @@ test('--not that excludes all of --only is refused with the names as typed', (t)
     code: 'PLUMP_USAGE',
     message: '--only n1 --not head,0x0002 leaves no member that the job may be on',
   });
+});
+
+test('a batch goes on while a member that it names is off, and an excluded one stays excluded when it returns', (t) => {
+  const views = [0, 1, 2].map((index) => ({
+    ...memberEntry(index),
+    name: `pc${index}`,
+    state: 'alive' as const,
+    addresses: [],
+    self: false,
+    silentMs: 0,
+  }));
+  const allowed = (names: Parameters<typeof maskOfBatch>[1]) =>
+    views.map(({ number }) => maskAllows(maskOfBatch(views.slice(0, 2), names), number));
+  t.deepEqual(allowed({}), [true, true, true]);
+  t.deepEqual(allowed({ only: ['pc1', 'pc2'] }), [false, true, false]);
+  t.deepEqual(allowed({ not: ['pc0', 'pc2'] }), [false, true, false]);
+  t.throws(() => allowed({ only: ['pc2'] }), { message: /no member is called 'pc2'/ });
 });
