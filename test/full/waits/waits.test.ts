@@ -159,6 +159,7 @@ test.serial('jobs on silent hosts keep no free CPU idle', async (t) => {
   await lab.on('n2', 'plumpos', 'ctl', 'noblock');
   await sh('touch cut');
   await sh.until('ls done.* | wc -l', '5');
+  await says(sh, 'plumpos sweeps', 'do not answer');
   await lab.ok('mend');
   await sh('rm ~/hold');
   t.is(await resultOf(sh, number), '');

@@ -28,6 +28,8 @@ export interface Detachment {
   readonly persist: Persist;
   /** Like `persist`, and also waits for the directory that contains that of --results. */
   readonly persistResult: Persist;
+  /** Takes the number of jobs that wait for a silent host. */
+  readonly onStalled: (count: number) => void;
   /** @param stop ends the waits early */
   waitsOf(seq: number, stop: AbortSignal): JobWaits;
 }

@@ -68,6 +68,7 @@ async function runJobs(
     output,
     record: log && jobRecorder(log, detached),
     persistResult: detached?.persistResult ?? writeOnce,
+    onStalled: detached?.onStalled,
     isWindowStrict: settings.jobs !== undefined,
     window: () => windowFor(place, settings),
     keepOrder: settings['keep-order'],

@@ -23,6 +23,7 @@ export interface BatchParts {
   window(): number;
   /** The user has chosen the window with -j. A job on a silent host may still run, so it counts towards that. */
   readonly isWindowStrict: boolean;
+  readonly onStalled: ((count: number) => void) | undefined;
   readonly keepOrder: boolean;
   readonly tag: boolean;
   readonly buffering: Buffering;
@@ -78,9 +79,9 @@ export class Batch {
       // Closing the input may have cut a row short.
       if (!this.#closed.signal.aborted) throw error;
     } finally {
-      clearInterval(recounts);
       await this.#until(() => this.#unprinted.size + this.#unlogged === 0);
       clearInterval(timer);
+      clearInterval(recounts);
     }
     if (this.#failure !== undefined) throw this.#failure.error;
   }
@@ -118,6 +119,7 @@ export class Batch {
 
   async #recount(): Promise<void> {
     this.#stalled = await this.#parts.runner.countStalled();
+    this.#parts.onStalled?.(this.#stalled);
     this.#wake();
   }
 

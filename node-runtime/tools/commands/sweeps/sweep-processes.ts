@@ -38,8 +38,7 @@ export class SweepProcesses {
   check(): void {
     let running = 0;
     for (const sweep of this.#open()) {
-      const isCounted =
-        sweep.isCancelled === 0 && (sweep.state === 'running' || (sweep.state === 'waiting' && sweep.text === null));
+      const isCounted = sweep.isCancelled === 0 && sweep.text === null && ['running', 'waiting'].includes(sweep.state);
       if ((isCounted && ++running > MAX_RUNNING) || this.#occupied.has(sweep.number)) continue;
       this.#occupied.add(sweep.number);
       void this.#run(sweep).finally(() => this.#occupied.delete(sweep.number));

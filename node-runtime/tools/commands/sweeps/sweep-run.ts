@@ -27,6 +27,7 @@ import type { SweepEnd } from './sweep-end.ts';
 import { SweepWaits } from './sweep-waits.ts';
 
 const POLL_INTERVAL_MS = 500;
+const SILENT_HOSTS = "the hosts of some jobs do not answer; 'plumpos ps' shows those jobs as lost";
 const CANCELLED: SweepEnd = { state: 'cancelled', status: ERROR_CODES.PLUMP_STOPPED };
 
 export class SweepRun {
@@ -43,6 +44,7 @@ export class SweepRun {
   /** A member that can run its jobs has been seen, so it may return. */
   #hadMember: boolean;
   #isCancelled = false;
+  #hasStalledJobs = false;
   /** Set once the jobs run. */
   #batch: { readonly progress: Progress; readonly begun: number } | undefined;
   #reported = '';
@@ -135,6 +137,7 @@ export class SweepRun {
       beginCommit: commitsOf(this.#store, number, this.#versions, hasPieces ? order : undefined),
       persist: this.#persist,
       persistResult: (write) => this.#waits.persist(write, resultsTrouble),
+      onStalled: (count) => (this.#hasStalledJobs = count > 0),
       waitsOf: (seq, stop) => this.#waitsOf(seq, stop, settings.runOptions),
     };
   }
@@ -184,7 +187,13 @@ export class SweepRun {
     if (batch === undefined && reason === undefined) return;
     const { done, failed } = batch?.progress.counts ?? this.#row;
     const state = reason === undefined ? 'running' : 'waiting';
-    const values = [state, reason ?? null, done, failed, JSON.stringify(this.#versions.programs)];
+    const values = [
+      state,
+      reason ?? (this.#hasStalledJobs ? SILENT_HOSTS : null),
+      done,
+      failed,
+      JSON.stringify(this.#versions.programs),
+    ];
     if (values.join() === this.#reported) return;
     const remainingMs = batch?.progress.remainingMs(this.#row.total, performance.now() - batch.begun);
     const end = remainingMs === undefined || reason !== undefined ? null : Math.round(Date.now() + remainingMs);
