@@ -50,7 +50,7 @@ test.serial('jobs wait without a slot, survive restarts of all agents, and deliv
       [0, 'late'],
     ],
   );
-  for (const [, , warning] of results) t.regex(warning, /^plumpos run: warning: .* 'plumpos forget \d+' gives it up$/);
+  for (const [, , warning] of results) t.regex(warning, /^plumpos run: warning: .* 'plumpos forget \d+' gives up .*$/);
 });
 
 test.serial('a job is given up when a process or a job at home waits for its lock', async (t) => {

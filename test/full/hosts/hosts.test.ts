@@ -18,7 +18,7 @@ test.serial('a host kills a guest whose home is lost, even when the guest has un
   try {
     await untilCreated(lab, 'orphan', job);
   } finally {
-    await lab.answer('head', '/v1/ctl', { body: { orphanTtlSeconds: 900 } });
+    await lab.answer('head', '/v1/ctl', { body: { orphanTtlSeconds: 259_200 } });
   }
   await lab.ok('cut', 'n2');
   const left = await leftOver(lab, { nodes: ['n2'] });

@@ -96,6 +96,11 @@ export class Access implements JobHook {
     return state === 'fenced' || state === 'resting';
   }
 
+  /** Whether only a live job keeps the member from being fenced, although it has a stale copy that may be running. */
+  isHeld(member: string, user: JobUser): boolean {
+    return this.#applied.get(userKey(member, user)) === 'held';
+  }
+
   /** Grants access to a member that is about to receive a job, and returns how it mounts home's files. */
   open(member: string, { user, mounts }: Pick<JobSpec, 'user' | 'mounts'>): Promise<Omit<GrantedAccess, 'isCurrent'>> {
     return this.#serialised(member, user, async () => {

@@ -9,7 +9,7 @@ import { hasEnded, isOwnedByHost, isStarting } from '../../../job/core/job-state
 import type { Job } from '../../../job/core/job.ts';
 
 type Deps = Uses<'self' | 'clock' | 'event' | 'members' | 'places' | 'kernel' | 'checkpoints'> &
-  Uses<'table' | 'liveness' | 'networks' | 'notices' | 'ending'>;
+  Uses<'table' | 'access' | 'liveness' | 'networks' | 'notices' | 'ending'>;
 
 /** How long a home that has returned may need to be found again. It announces itself more rarely in a large cluster. */
 const REJOIN = { baseMs: 60_000, perMemberMs: 1000 } as const;
@@ -68,9 +68,13 @@ export class Silence implements JobHook {
   }
 
   #lossWhileAway(job: Job): string | undefined {
-    if (job.options.hasOwnLostTtl === true && this.#isOverdue(job)) return `${this.#awayText(job)} (--lost-ttl)`;
-    const isOver = this.#home.liveness.unresponsiveMs(job.host) >= job.spec.orphanMs;
-    return isOver ? `${this.#awayText(job)} (orphan-ttl)` : undefined;
+    if (!this.#isOverdue(job)) return undefined;
+    if (job.options.hasOwnLostTtl === true) return `${this.#awayText(job)} (--lost-ttl)`;
+    if (this.#home.liveness.unresponsiveMs(job.host) >= job.spec.orphanMs) return `${this.#awayText(job)} (orphan-ttl)`;
+    // Unless the host is fenced, the old writes of that job would arrive with home's return and overwrite newer ones.
+    return this.#home.access.isHeld(job.host, job.spec.user)
+      ? `${this.#awayText(job)}, and has given up another job of its user there`
+      : undefined;
   }
 
   /** The jobs of a batch get one text, which the batch prints once. */
@@ -81,8 +85,8 @@ export class Silence implements JobHook {
     const limit = durationText((hasOwnLostTtl === true ? lostTtlMs : job.spec.orphanMs) / 1000);
     const text =
       batch === undefined
-        ? `${liveness.name(job.host)}, and waits up to ${limit} for the job there; 'plumpos forget ${job.deputy.pid}' gives it up`
-        : `some hosts, and waits up to ${limit} for the jobs there; 'plumpos forget PID' gives up a job that 'plumpos ps' shows as lost`;
+        ? `${liveness.name(job.host)}, and waits up to ${limit} for the job; 'plumpos forget ${job.deputy.pid}' gives up all your jobs there`
+        : `some hosts, and waits up to ${limit} for the jobs there; 'plumpos forget PID' gives up all your jobs on the host of that one`;
     notices.warn(job, 'away', `this PC has lost the network of ${text}`);
   }
 
