@@ -122,11 +122,24 @@ test('a checkpoint of an earlier release resumes only while its output has its n
   t.regex(await resume(), GONE);
 });
 
+test("a rename after --stop is the user's and is refused, unless the job has run since", async (t) => {
+  const { sh, entry, amend, resume } = await saved(t);
+  await amend(entry, { delivered: [0, 0, 0] });
+  sh('mv f.part f');
+  t.regex(await resume(), GONE);
+  sh('mv f f.part');
+  await resume();
+  sh(FINISH);
+  t.is(await resume(), RECREATED);
+});
+
 test('a job that appends is not resumed while its next output has a beginning', async (t) => {
   const { sh, resume } = await saved(t, { held: { appends: true } });
   sh(`${FINISH}; printf next >g.part`);
   t.regex(await resume(), /may append to g.part again; remove that file/);
-  sh('rm g.part');
+  sh('mkdir next; mv g.part next');
+  t.regex(await resume(), /may append to next\/g.part again/);
+  sh('rm next/g.part');
   t.is(await resume(), RECREATED);
 });
 

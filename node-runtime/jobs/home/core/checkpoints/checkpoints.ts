@@ -243,7 +243,9 @@ export class Checkpoints implements JobHook {
       if (hasEnded(job) || stop.aborted || this.#problems.get(job) === problem) return;
       this.#problems.set(job, problem);
       event('job.unsaved', `job ${pid} got no new checkpoint: ${problem}`, { pid, id: job.id });
-      this.#home.notices.warn(job, 'unsaved', `the job got no new checkpoint: ${problem}`);
+      // A silent host must not use up the one warning.
+      if (!(error instanceof PlumpError && error.code === 'PLUMP_UNREACHABLE'))
+        this.#home.notices.warn(job, 'unsaved', `the job got no new checkpoint: ${problem}`);
     }
   }
 

@@ -40,4 +40,6 @@ export async function recreateOutputs(
       checkWanted();
     });
   }
+  if (saved.delivered !== undefined && saved.files?.some(({ unfinished }) => unfinished !== undefined) === true)
+    await store.amend(saved, { wasResumed: true });
 }

@@ -56,11 +56,13 @@ function wholeContents({ path, size }: Pick<SavedFile, 'path' | 'size'>): FileCo
  */
 export async function sourceOf(
   userFiles: UserFiles,
-  { spec, copies }: Checkpoint,
+  { spec, copies, delivered, wasResumed }: Checkpoint,
   file: SavedFile,
   now: FileState | 'other' | 'missing' = 'missing',
 ): Promise<Source | string | undefined> {
   if (file.unfinished === undefined || now === 'other') return undefined;
+  // A job that has not run since `--stop` has renamed nothing, and would not repeat its user's rename.
+  if (delivered !== undefined && wasResumed !== true) return undefined;
   const ownCopies = copies?.[file.path] ?? [];
   if (now !== 'missing' && !ownCopies.includes(now.identity)) return undefined;
   const wanted = { formerPath: file.path, identities: [file.identity, ...ownCopies], cwd: spec.cwd };
@@ -99,7 +101,7 @@ export async function begunOutput(
 ): Promise<string | undefined> {
   if (file.unfinished?.appends !== true) return undefined;
   const known = new Set([source, ...files].map(({ path }) => path));
-  const newer = await userFiles.newerBeside(spec.user, file);
+  const newer = await userFiles.newerNear(spec.user, file, spec.cwd);
   const begun = newer.find((path) => isUnfinishedName(path) && !known.has(path));
   if (begun === undefined) return undefined;
   const risk = `the job may append to ${textOf(begun)} again; remove that file if the job has begun it`;

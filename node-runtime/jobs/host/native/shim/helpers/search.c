@@ -71,22 +71,22 @@ static int print_if_wanted(const struct search *search, const char *path, const 
 
 static int print_if_newer(const struct search *search, const char *path, const struct file_state *file)
 {
-	if (file->size > 0 && file->modified.seconds >= strtoll(search->args->at[1], NULL, 10))
+	if (file->size > 0 && file->modified.seconds >= strtoll(search->args->at[2], NULL, 10))
 		printf("%s%c", path, 0);
 	return 0;
 }
 
-/* Searches the first argument, and then the trees of the first `trees` arguments. */
-static int run(struct spec *spec, struct search search, size_t trees)
+/* Searches the first argument, and then the trees of the first two. */
+static int run(struct spec *spec, struct search search)
 {
-	if (spec->args.count < 2 || drop_privileges(spec) < 0)
+	if (spec->args.count < 3 || drop_privileges(spec) < 0)
 		return 1;
 	if (read_file_state(AT_FDCWD, spec->args.at[0], 0, 0, &search.origin) < 0)
 		return 0;
 	search.args = &spec->args;
 	search.entries_left = LONG_MAX;
 	int is_over = walk(&search, spec->args.at[0], 0);
-	for (size_t i = 0; i < trees && !is_over; i++) {
+	for (size_t i = 0; i < 2 && !is_over; i++) {
 		search.entries_left = MAX_ENTRIES;
 		is_over = walk(&search, spec->args.at[i], MAX_DEPTH);
 	}
@@ -96,11 +96,11 @@ static int run(struct spec *spec, struct search search, size_t trees)
 int search_identity(struct spec *spec, char **args)
 {
 	(void)args;
-	return run(spec, (struct search){ .visit = print_if_wanted }, 2);
+	return run(spec, (struct search){ .visit = print_if_wanted });
 }
 
 int search_newer(struct spec *spec, char **args)
 {
 	(void)args;
-	return run(spec, (struct search){ .visit = print_if_newer }, 0);
+	return run(spec, (struct search){ .visit = print_if_newer });
 }

@@ -10,7 +10,7 @@
  */
 int search_identity(struct spec *spec, char **args);
 
-/* The arg= records are DIRECTORY and SECONDS. Prints the files there that are not empty and not older than that. */
+/* The arg= records are DIRECTORY, OTHER and SECONDS. Prints the files that are neither empty nor older than that. */
 int search_newer(struct spec *spec, char **args);
 
 #endif
