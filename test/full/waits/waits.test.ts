@@ -119,7 +119,9 @@ mke2fs -q -t ext4 /root/others.img 8M; ${mount}`);
     const number = await sh(`mkdir disk/project; cd disk/project; ${sim}echo A >data; touch ~/hold; ${submit}`);
     await sh.until('wc -l <log', '2');
     await asRoot(`systemctl stop plumpos; umount ~alice/others/disk; ${mount}`);
-    await sh('cd disk; mv project first; cp -r first project; echo B >project/data; sed -i s/old/new/ first/sim');
+    await sh(
+      'cd disk; mv project first; cp -r first project; echo B >project/data; sed -i "s/echo old/echo new/" first/sim',
+    );
     await asRoot('systemctl start plumpos');
     await says(sh, 'plumpos sweeps', 'project is another directory');
     await sh('cd disk; rm -r project; mv first project');
@@ -135,12 +137,15 @@ test.serial('work waits for a member that is closed and then off, and says why',
   await lab.on('n1', 'plumpos', 'ctl', 'block');
   const number = await sh('plumpos batch --detach -k --only n1 echo ::: 1 2 3');
   const id = await sh(`sbatch --parsable -w n1 -a 1-3 --wrap 'echo ran'`);
-  const waited = sh.try(`plumpos sweeps wait ${number} 2>said`);
+  const waited = sh.try(`timeout 240 plumpos sweeps wait ${number} 2>said`);
   await says(sh, 'cat said', `sweep ${number} waits: .*n1`);
   await lab.ok('off', 'n1');
   await says(sh, 'squeue', 'PD.*ReqNodeNotAvail');
   await sh('sbatch --wait -o other --wrap true');
   await lab.ok('start', 'n1');
+  // The node gets its settings back from the others.
+  await says(sh, 'plumpos run --on n1 true', 'takes no guests');
+  await lab.on('n1', 'plumpos', 'ctl', 'noblock');
   t.like(await waited, { status: 0 });
   await completes(sh, id);
   t.deepEqual([await resultOf(sh, number), await sh('cat slurm-* | xargs')], ['1 2 3', 'ran ran ran']);
