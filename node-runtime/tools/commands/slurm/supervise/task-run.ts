@@ -117,10 +117,14 @@ export class TaskRun {
       return true;
     };
     const env = { ...this.#launch.env, ...taskVariables(task), PWD: directory, PLUMPOS_PARENT: `${process.pid}` };
+    // A warning about the start follows the job's output, so that the log begins as it does with Slurm.
+    const startWarnings: string[] = [];
+    let isRunning = false;
     const options = {
       place,
       task: { array: task.number, key: `${task.id}` },
-      onWarning: (text: string) => files.note(`warning: ${text}`),
+      onWarning: (text: string) => (isRunning ? files.note(`warning: ${text}`) : startWarnings.push(text)),
+      onStarted: () => (isRunning = true),
       cwd: directory,
       signalsGroup: true,
       confirm,
@@ -130,6 +134,7 @@ export class TaskRun {
     const entryTimer = setTimeout(this.#entered.resolve, MAX_ENTRY_MS);
     const exit = await deputy.exit.finally(() => clearTimeout(entryTimer));
     this.#hasExited = true;
+    for (const warning of startWarnings) files.note(`warning: ${warning}`);
     const view = await finalView(place, deputy.pid, () => false);
     // As in Slurm, the processes that the script leaves behind end with it.
     if (typeof view === 'object' && view.state !== 'ended')
