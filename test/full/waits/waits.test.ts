@@ -132,6 +132,21 @@ mke2fs -q -t ext4 /root/others.img 8M; ${mount}`);
   },
 );
 
+test.serial('a sweep waits when its results, or a directory that its command names, are replaced', async (t) => {
+  const sh = userShell(lab, 'others');
+  await sh(`mkdir disk/named; cd disk/named; echo A >data; ${scriptFile('sim', `#!/bin/sh\n${HELD}; cat $1`)}`);
+  const submit = 'plumpos batch --detach -j1 --results out ./sim $PWD/data ::: 1 2';
+  const number = await sh(`touch ~/hold; cd disk/named; ${submit}`);
+  await sh.until('cat disk/named/out/1/1/seq', '1');
+  await sh('cd disk/named; mv out first; mkdir out; rm ~/hold');
+  await says(sh, 'plumpos sweeps', 'out is another directory');
+  await sh('cd disk; mv named old; cp -r old named; echo B >named/data');
+  await says(sh, 'plumpos sweeps', 'named is another directory');
+  await sh('cd disk; rmdir old/out; mv old/first old/out; rm -r named; mv old named');
+  await resultOf(sh, number);
+  t.is(await sh('cat disk/named/out/1/*/stdout | xargs'), 'A A');
+});
+
 test.serial('work waits for a member that is closed and then off, and says why', async (t) => {
   const sh = userShell(lab, 'off');
   await lab.on('n1', 'plumpos', 'ctl', 'block');

@@ -26,7 +26,7 @@ export interface Detachment {
   readonly stderr: Writable;
   readonly beginCommit: BeginCommit;
   readonly persist: Persist;
-  /** Like `persist`, and also waits for the directory that contains that of --results. */
+  /** Like `persist`, and also waits for the directory of --results. */
   readonly persistResult: Persist;
   /** Takes the number of jobs that wait for a silent host. */
   readonly onStalled: (count: number) => void;

@@ -30,18 +30,21 @@ export function directoryTrouble({ path, identity }: KnownDirectory, reachedAs =
   }
 }
 
-/** Keeps this process in the sweep's directory, whatever name that gets meanwhile. */
+/** Keeps this process in the sweep's directory. */
 export class WorkingDirectory {
   readonly #known: KnownDirectory;
+  readonly #followsRenaming: boolean;
   #isEntered = false;
 
-  constructor(known: KnownDirectory) {
+  /** @param command if it contains the directory's path, the jobs need the directory under that name */
+  constructor(known: KnownDirectory, command = '') {
     this.#known = known;
+    this.#followsRenaming = !command.includes(known.path);
   }
 
   /** Returns why the directory cannot be used now, if it cannot. */
   enter(): string | undefined {
-    if (this.#isEntered && hasName()) return undefined;
+    if (this.#isEntered && this.#followsRenaming && hasName()) return undefined;
     this.#isEntered = false;
     try {
       process.chdir(this.#known.path);

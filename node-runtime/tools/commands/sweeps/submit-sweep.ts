@@ -31,7 +31,7 @@ export interface SweepLaunch extends Surroundings {
   readonly known?: {
     /** That of the working directory. */
     readonly identity: string | undefined;
-    /** The directory above that of --results, if it existed. */
+    /** The directory of --results, if it could be created. */
     readonly results: KnownDirectory | undefined;
     /** A member could have run its jobs. */
     readonly hadMember: boolean;
@@ -96,12 +96,22 @@ async function addSweep(
 
 async function knownOf(request: BatchRequest): Promise<NonNullable<SweepLaunch['known']>> {
   const { results, runOptions } = settingsOf(request);
-  const parent = results === undefined ? '' : path.dirname(results);
   return {
     identity: identityOf('.'),
-    results: existsSync(parent) ? { path: parent, identity: identityOf(parent) } : undefined,
+    results: results === undefined ? undefined : createResults(results),
     hadMember: hasFittingMember(await agentClient().nodes(), runOptions),
   };
+}
+
+function createResults(directory: string): KnownDirectory | undefined {
+  try {
+    mkdirSync(directory, { recursive: true });
+    flushFile(path.dirname(directory));
+    return { path: directory, identity: identityOf(directory) };
+  } catch {
+    // The sweep tries again for its first job, and then waits or reports the error.
+    return undefined;
+  }
 }
 
 function resumes(options: BatchOptions): boolean {

@@ -24,7 +24,7 @@ export async function runSweepProcess(number: number): Promise<number> {
   // The submitter's TMPDIR may disappear with her session.
   Spool.directory = sweepDirectory(store, number);
   const row = sweepRow(store, number);
-  const directory = new WorkingDirectory({ path: row.directory, identity: launch.known?.identity });
+  const directory = new WorkingDirectory({ path: row.directory, identity: launch.known?.identity }, row.command);
   if (row.ended === null) {
     const end = await new SweepRun(store, row, launch, directory).run();
     if (end === undefined) return EXIT.tryAgain;
