@@ -5,19 +5,21 @@ export interface BatchTask {
   readonly array: number;
   /** The same for every try at the job, also in a later batch that resumes the first. */
   readonly key: string;
+  /** The batch's --retries allows another try after this one. */
+  readonly hasRetry?: boolean | undefined;
 }
 
 /** It travels in the environment, because the agent of an earlier release refuses a request with an unknown record. */
 const VARIABLE = 'PLUMPOS_BATCH_TASK';
-const ENTRY = new RegExp(`^${VARIABLE}=(\\d{1,15}):(\\w{1,64})$`);
+const ENTRY = new RegExp(`^${VARIABLE}=(\\d{1,15}):(\\w{1,64})(:retry)?$`);
 
-export function batchTaskVariable({ array, key }: BatchTask): Record<string, string> {
-  return { [VARIABLE]: `${array}:${key}` };
+export function batchTaskVariable({ array, key, hasRetry }: BatchTask): Record<string, string> {
+  return { [VARIABLE]: `${array}:${key}${hasRetry === true ? ':retry' : ''}` };
 }
 
 export function batchTaskIn(env: readonly string[]): BatchTask | undefined {
-  const [, array, key] = ENTRY.exec(env.find((entry) => ENTRY.test(entry)) ?? '') ?? [];
-  return key === undefined ? undefined : { array: Number(array), key };
+  const [, array, key, retry] = ENTRY.exec(env.find((entry) => ENTRY.test(entry)) ?? '') ?? [];
+  return key === undefined ? undefined : { array: Number(array), key, hasRetry: retry !== undefined };
 }
 
 export function withoutBatchTask(env: readonly string[]): string[] {

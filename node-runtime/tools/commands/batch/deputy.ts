@@ -85,22 +85,23 @@ export class Deputy {
     if (force) void this.#sleep(graceMs).then(() => this.signal('SIGKILL'));
   }
 
-  /**
-   * Terminates the job once it has run this long. The time in the queue does not count.
-   * @param sparesSilent a job whose host does not answer may have finished in time, so its return or loss is awaited
-   */
-  async limit(ms: number, sparesSilent: boolean): Promise<void> {
+  /** Terminates the job once it has run this long. The time in the queue does not count. */
+  async limit(ms: number): Promise<void> {
     await this.#sleep(ms);
     await this.#sleep((await this.startTime(QUEUE_POLL_MS)) + ms - Date.now());
-    const isSilent = async () =>
-      (await this.#place.listJobs()).some(({ pid, state }) => pid === this.pid && state === 'lost');
-    const mayReturn = async () => sparesSilent && this.#endedAt === undefined && (await isSilent());
-    if (await mayReturn()) {
-      while (await mayReturn()) await this.#sleep(QUEUE_POLL_MS);
-      await this.#sleep(RECONNECT_MS);
-    }
+    await this.whileHostIsSilent();
     this.timedOut = this.#endedAt === undefined;
     this.terminate(true);
+  }
+
+  /** A job whose host does not answer may have finished in time, so a time limit awaits its return or its loss. */
+  async whileHostIsSilent(): Promise<void> {
+    const isSilent = async () =>
+      this.#endedAt === undefined &&
+      (await this.#place.listJobs()).some(({ pid, state }) => pid === this.pid && state === 'lost');
+    if (!(await isSilent())) return;
+    while (await isSilent()) await this.#sleep(QUEUE_POLL_MS);
+    await this.#sleep(RECONNECT_MS);
   }
 
   /** Waits until the job has left the queue, and returns that wall-clock time. For a job that is over, its end will do. */

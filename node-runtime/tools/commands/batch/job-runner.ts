@@ -27,6 +27,8 @@ export interface JobRequest {
   readonly output: JobOutput;
   /** The PID of the previous try. If that ran out of memory, home looks for a larger member. */
   readonly retryOf?: number | undefined;
+  /** --retries allows another try after this one. */
+  readonly hasRetry?: boolean;
 }
 
 /** The last try at a job. */
@@ -77,6 +79,8 @@ export class JobRunner {
   #newest: Deputy | undefined;
   readonly #stop = new AbortController();
   readonly #directory = workingDirectory();
+  /** Where a write has last failed for space. The other jobs would fail there too. */
+  #lastFull: readonly string[] = [];
 
   constructor(options: RunnerOptions) {
     this.#options = options;
@@ -122,11 +126,12 @@ export class JobRunner {
     let retryOf: number | undefined;
     let full: readonly string[] = [];
     for (let tries = 1; ; ) {
-      await waits?.untilReady(full);
+      await waits?.untilReady([...full, ...this.#lastFull]);
       const submittedAt = Date.now();
-      const exit = await this.#try({ ...request, retryOf }, waits);
+      const exit = await this.#try({ ...request, retryOf, hasRetry: tries < (this.#options.tries ?? 1) }, waits);
       const times = { submittedAt, endedAt: Date.now() };
       full = this.#fullDirectories(exit);
+      if (exit.fullFile !== undefined) this.#lastFull = full;
       const asks = exit.pid !== undefined && !signal.aborted && (details || hasFailed(exit));
       const view = asks ? await finalView(place, exit.pid, () => signal.aborted) : undefined;
       signal.throwIfAborted();
@@ -138,7 +143,8 @@ export class JobRunner {
       const maxTries = this.#options.tries ?? (isRepeatable ? 1 + MAX_REPEATS : 1);
       if (!hasFailed(exit) || tries++ >= maxTries || mayStillRun(exit, view)) {
         if (exit.trouble !== undefined) addError(request.output, `plumpos run: ${exit.trouble}`);
-        if (isRepeatable) request.output.dropStdout();
+        // A later --resume prints the whole output.
+        if (attempt.loss !== undefined && (repeatsLost || details)) request.output.dropStdout();
         return attempt;
       }
       retryOf = exit.pid;
@@ -178,23 +184,23 @@ export class JobRunner {
   }
 
   async #runDeputy(
-    { argv, seq, command, slot, stdin, retryOf }: JobRequest,
+    { argv, seq, command, slot, stdin, retryOf, hasRetry }: JobRequest,
     spools: readonly Spool[],
     waits: JobWaits | undefined,
   ): Promise<Ending> {
-    const { place, runOptions, timeoutMs, repeatsLost, warn } = this.#options;
+    const { place, runOptions, timeoutMs, warn } = this.#options;
     const retry = retryOf !== undefined && { PLUMPOS_RETRY_OF: String(retryOf) };
     const env = { ...this.#env, ...retry, PARALLEL_SEQ: String(seq), PARALLEL_JOBSLOT: String(slot) };
     using cleanUp = new DisposableStack();
     // Each try opens the block again, so that it reads from the start.
     const input = cleanUp.adopt(openSync(stdin ? `/proc/self/fd/${stdin.fd}` : '/dev/null', 'r'), closeSync);
     const fds = spools.map(({ fd }) => fd);
-    const task = { array: 0, key: hash('sha1', [this.#directory, seq, command].join('\0')) };
+    const task = { array: 0, key: hash('sha1', [this.#directory, seq, command].join('\0')), hasRetry };
     const options = { place, task, onWarning: warn, onStarted: () => waits?.started() };
     const deputy = (this.#newest = new Deputy([...runOptions, '--', ...argv], env, [input, ...fds], options));
     this.#deputies.add(deputy);
     cleanUp.defer(() => void this.#deputies.delete(deputy));
-    if (timeoutMs !== undefined) void deputy.limit(timeoutMs, repeatsLost);
+    if (timeoutMs !== undefined) void deputy.limit(timeoutMs);
     const exit = await deputy.exit;
     waits?.ended();
     const { pid, timedOut } = deputy;

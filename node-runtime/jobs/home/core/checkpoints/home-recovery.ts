@@ -26,7 +26,8 @@ export async function canRecoverAtHome(home: Deps, jobs: readonly Job[]): Promis
 /** A checkpoint may always be resumed at home, but a new start obeys `--on` and the mask. */
 function needAtHome(home: Deps, job: Job): Need | undefined {
   const origin = recoveryOf(home.checkpoints, job)?.origin;
-  const isAllowed = origin === 'checkpoint' || (origin === 'retry' && mayBeOn(home, job, home.self));
+  const hasRetry = origin === 'retry' || job.options.task?.hasRetry === true;
+  const isAllowed = origin === 'checkpoint' || (hasRetry && mayBeOn(home, job, home.self));
   return isAllowed ? needToGoOn(home, job) : undefined;
 }
 

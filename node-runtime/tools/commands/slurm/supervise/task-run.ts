@@ -51,6 +51,7 @@ export class TaskRun {
   /** On the monotonic clock. */
   #startedAt: number | undefined;
   #hasWarned = false;
+  #isOverdue = false;
   #hasExited = false;
   #endedAs: 'CANCELLED' | 'TIMEOUT' | undefined;
 
@@ -83,9 +84,10 @@ export class TaskRun {
 
   checkTimeLimit(): void {
     const [{ minutes }, { warning }] = [this.task.definition, this.#launch];
-    if (minutes === undefined || this.#startedAt === undefined) return;
+    if (minutes === undefined || this.#startedAt === undefined || this.#isOverdue) return;
     const leftMs = this.#startedAt + 60_000 * minutes - performance.now();
-    if (leftMs <= 0) return this.#end('TIMEOUT');
+    this.#isOverdue = leftMs <= 0;
+    if (this.#isOverdue) return void this.#deputy?.whileHostIsSilent().then(() => this.#end('TIMEOUT'));
     if (warning === undefined || this.#hasWarned || leftMs > 1000 * warning.seconds) return;
     this.#hasWarned = true;
     this.#deputy?.signal(warning.signal, false);
