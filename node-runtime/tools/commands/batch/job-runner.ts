@@ -195,7 +195,7 @@ export class JobRunner {
     // Each try opens the block again, so that it reads from the start.
     const input = cleanUp.adopt(openSync(stdin ? `/proc/self/fd/${stdin.fd}` : '/dev/null', 'r'), closeSync);
     const fds = spools.map(({ fd }) => fd);
-    const task = { array: 0, key: hash('sha1', [this.#directory, seq, command].join('\0')), hasRetry };
+    const task = { array: 0, key: hash('sha256', [this.#directory, seq, command].join('\0')), hasRetry };
     const options = { place, task, onWarning: warn, onStarted: () => waits?.started() };
     const deputy = (this.#newest = new Deputy([...runOptions, '--', ...argv], env, [input, ...fds], options));
     this.#deputies.add(deputy);
