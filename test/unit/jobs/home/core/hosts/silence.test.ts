@@ -5,6 +5,7 @@ import { DAY_MS, LaptopRoom } from '../../../../../helpers/jobs/move-room/laptop
 
 const MINUTE_MS = 60_000;
 const RETRIES = { recovery: { retries: 1 } };
+const ofBatch = (hasRetry) => ({ batch: 'sweep', task: { array: 0, key: '1', hasRetry } });
 
 /** Starts jobs on n1 that may also run elsewhere. */
 async function jobsOnNode(...programs) {
@@ -89,6 +90,8 @@ test('orphan-ttl bounds the wait, and the host stays fenced until it has confirm
 for (const [outcome, programs, place, expected] of [
   ['jobs with --retries start again at home', [RETRIES, RETRIES], {}, ['home', 'home']],
   ['a job with --checkpoint is resumed at home', [{ recovery: { checkpointMs: 10_000 } }], {}, ['home']],
+  ['a job that its batch will retry is given up', [ofBatch(true)], {}, []],
+  ['the last try at a job of a batch waits', [ofBatch(false)], {}, ['n1']],
   ['a job with --retries waits if home lacks the memory for it', [RETRIES], { freeBytes: 0 }, ['n1']],
   ['a job with --retries waits if fencing it would end another job', [RETRIES, {}], {}, ['n1', 'n1']],
 ] as const)
