@@ -57,7 +57,7 @@ static struct handle *add_handle(const struct request *request, int fd, uint32_t
 	struct node *node = request->subject;
 	unsigned id = free_count > 0 ? free_ids[--free_count] : next_id++;
 	int access = flags & O_RDWR ? O_RDWR : flags & O_WRONLY ? O_WRONLY : O_RDONLY;
-	handles[id] = (struct handle){ node, fd, access, (flags & O_APPEND) != 0, 0, request->head->gid, 0 };
+	handles[id] = (struct handle){ node, fd, access, (flags & O_APPEND) != 0, 0, request->head->gid, 0, 0 };
 	node->opened[access]++;
 	node->is_precious |= node->cache->is_system;
 	node_hold(node);
@@ -147,7 +147,7 @@ int handles_open(struct request *request)
 	return freshness_ensure(node, &request->ticket, out, handle->access != O_WRONLY);
 }
 
-static int answer_with_handle(struct request *request, int fd, uint32_t flags)
+static int answer_with_handle(struct request *request, int fd, uint32_t flags, int has_created)
 {
 	if (fd < 0)
 		return -errno;
@@ -157,7 +157,11 @@ static int answer_with_handle(struct request *request, int fd, uint32_t flags)
 		close(fd);
 		return length;
 	}
-	add_handle(request, fd, flags, (void *)((char *)request->out + length));
+	add_handle(request, fd, flags, (void *)((char *)request->out + length))->has_created = has_created;
+	if (has_created) {
+		request->subject->has_creator = 1;
+		request->subject->creator = request->head->gid;
+	}
 	if (request->subject->lookups > 1 && (flags & O_TRUNC))
 		note_truncation(request->subject);
 	return length + (int)sizeof(struct fuse_open_out);
@@ -185,21 +189,22 @@ int handles_create(struct request *request)
 {
 	enum { MAX_ATTEMPTS = 100 };
 	const struct fuse_create_in *in = request->body;
-	int flags = ((int)in->flags & PASSED_FLAGS) | O_LARGEFILE | O_CLOEXEC, fd = -1;
+	int flags = ((int)in->flags & PASSED_FLAGS) | O_LARGEFILE | O_CLOEXEC, fd = -1, has_created = 0;
 	if (is_full())
 		return -ENFILE;
 	umask(in->umask);
 	/* Without O_EXCL this could open a FIFO or a device. */
 	for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
 		fd = openat(request->fd, request->name, flags | O_CREAT | O_EXCL, in->mode);
-		if (fd >= 0 || errno != EEXIST || (in->flags & O_EXCL))
+		has_created = fd >= 0;
+		if (has_created || errno != EEXIST || (in->flags & O_EXCL))
 			break;
 		if ((fd = open_existing(request, flags)) >= 0 || errno != ENOENT)
 			break;
 	}
 	if (fd >= 0)
 		name_drop(name_find(request->node, request->name));
-	return answer_with_handle(request, fd, in->flags);
+	return answer_with_handle(request, fd, in->flags, has_created);
 }
 
 int handles_create_unnamed(struct request *request)
@@ -209,5 +214,5 @@ int handles_create_unnamed(struct request *request)
 	if (is_full())
 		return -ENFILE;
 	umask(in->umask);
-	return answer_with_handle(request, openat(request->fd, ".", flags, in->mode), in->flags);
+	return answer_with_handle(request, openat(request->fd, ".", flags, in->mode), in->flags, 1);
 }

@@ -13,6 +13,8 @@ struct handle {
 	uint32_t job;
 	/* The errno of a write that the host had already acknowledged. Every later write, close and fsync gets it. */
 	int error;
+	/* Its open has created the file. */
+	int has_created;
 };
 
 operation handles_open, handles_create, handles_create_unnamed;

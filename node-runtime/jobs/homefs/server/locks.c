@@ -12,11 +12,12 @@
 #include "cache/barrier.h"
 #include "cache/changes.h"
 #include "cache/freshness.h"
+#include "first-lock.h"
 #include "handles.h"
 #include "holders.h"
 #include "native/clock.h"
 
-enum { MAX_WAITERS = 4096, MAX_DELAY_MS = 50 };
+enum { MAX_WAITERS = 4096, MAX_DELAY_MS = 50, WAITS = NO_REPLY + 1 };
 
 /* They are in the order of their arrival. The node is kept as an id, because a hostile host may forget it meanwhile. */
 static struct waiter {
@@ -24,6 +25,8 @@ static struct waiter {
 	uint64_t node;
 	uint32_t job;
 	struct fuse_lk_in in;
+	/* Otherwise it only waits for the first lock of a new file. */
+	int blocks;
 } waiters[MAX_WAITERS];
 static size_t waiter_count;
 static long delay_ms;
@@ -62,18 +65,31 @@ static int error_of(const struct node *node, uint64_t id)
 	return handle == NULL ? 0 : -handle->error;
 }
 
+/* Returns the result, or WAITS. */
+static int attempt(struct node *node, struct waiter *waiter, int is_first)
+{
+	enum first_lock_role role = waiter->blocks ? FIRST_LOCK_NONE : first_lock_role(node, &waiter->in, waiter->job);
+	if (role == FIRST_LOCK_RIVAL && !(is_first && first_lock_is_taken(node, waiter->in.lk.type)))
+		return WAITS;
+	int result = try_lock(node, &waiter->in, waiter->job, &waiter->ticket);
+	return result == -EAGAIN && (waiter->blocks || role == FIRST_LOCK_CREATOR) ? WAITS : result;
+}
+
 int locks_set(struct request *request)
 {
 	const struct fuse_lk_in *in = request->body;
-	int result = try_lock(request->node, in, request->head->gid, &request->ticket);
+	const struct fuse_in_header *head = request->head;
+	struct waiter waiter = { request->ticket, head->nodeid, head->gid, *in, head->opcode == FUSE_SETLKW };
+	int result = attempt(request->node, &waiter, 1);
+	request->ticket = waiter.ticket;
 	retry_soon();
 	if (result == 0 && in->lk.type == F_UNLCK)
 		return error_of(request->node, in->fh);
-	if (result != -EAGAIN || request->head->opcode != FUSE_SETLKW)
+	if (result != WAITS)
 		return result;
 	if (waiter_count == MAX_WAITERS)
 		return -ENOLCK;
-	waiters[waiter_count++] = (struct waiter){ request->ticket, request->head->nodeid, request->head->gid, *in };
+	waiters[waiter_count++] = waiter;
 	return NO_REPLY;
 }
 
@@ -91,8 +107,8 @@ int locks_retry(void)
 		for (size_t i = 0; i < waiter_count;) {
 			struct waiter *waiter = &waiters[i];
 			struct node *node = node_at(waiter->ticket.volume, waiter->node);
-			int result = node == NULL ? -ESTALE : try_lock(node, &waiter->in, waiter->job, &waiter->ticket);
-			if (result == -EAGAIN)
+			int result = node == NULL ? -ESTALE : attempt(node, waiter, 0);
+			if (result == WAITS)
 				i++;
 			else
 				answer_waiter(i, result);
@@ -119,7 +135,8 @@ int locks_interrupt(struct request *request)
 {
 	uint64_t unique = ((const struct fuse_interrupt_in *)request->body)->unique;
 	for (size_t i = 0; i < waiter_count; i++)
-		if (waiters[i].ticket.unique == unique && waiters[i].ticket.volume == request->ticket.volume)
+		if (waiters[i].blocks && waiters[i].ticket.unique == unique &&
+		    waiters[i].ticket.volume == request->ticket.volume)
 			answer_waiter(i, -EINTR);
 	return NO_REPLY;
 }

@@ -80,6 +80,18 @@ test.serial("a process's fcntl locks do not exclude each other, and end with any
   t.is(await inViews('posix', 'python3 fixtures/locks.py posix-rules $A/f'), 'held\nreleased by any close\n');
 });
 
+test.serial('the creator of a file gets its first flock, although a rival on any member tries it', async (t) => {
+  const pairs = ['$H $A', '$A $H', '$A $B', '$A $A'];
+  const race = 'race() { RIVAL=$3 python3 fixtures/locks.py create-and-lock $2/$1; }';
+  const script = [race, ...pairs.map((views, index) => `race ${index} ${views}`)].join('; ');
+  t.is(await inViews('first', script), 'locked\n'.repeat(pairs.length));
+});
+
+test.serial('the first flock of a file fails for its creator while a rival keeps the lock', async (t) => {
+  const script = 'exec 8>$A/f 9<$H/f; flock 9; flock -n 8 || echo refused; : >$H/g; flock -n $A/g echo unused';
+  t.is(await inViews('kept', script), 'refused\nunused\n');
+});
+
 test.serial('a signal ends the wait for a lock that a program at home holds', async (t) => {
   t.is(await inViews('signal', 'flock -o $H/f python3 fixtures/locks.py interrupted $A/f'), 'interrupted\n');
 });
