@@ -20,7 +20,7 @@ const untilOn = (node, script, text) =>
 async function start(name, options, script) {
   const program = `sh -c 'ready() { : >${name}.ready; }; ${script}'`;
   const ended = sh.try(`plumpos run --now ${options} ${program} >>${name}.out 2>>${name}.err`);
-  await sh.until(`ls ${name}.ready`, `${name}.ready`);
+  await sh.until(`ls ${name}.ready || { cat ${name}.err; plumpos ps; }`, `${name}.ready`);
   return async () => [(await ended).status, await sh(`cat ${name}.out`), await sh(`cat ${name}.err`)];
 }
 
@@ -78,8 +78,7 @@ test.serial('a home that has been frozen beyond orphan-ttl learns why its host e
   const job = await start('orphan', '--on n1', 'ready; sleep 1000');
   const signalAgent = (name) => lab.on('head', 'sh', '-c', killAgent(true).replace('-9', `-${name}`));
   await signalAgent('STOP');
-  await untilOn('n1', 'ls /run/plumpos/guests', '');
-  await signalAgent('CONT');
+  await untilOn('n1', 'ls /run/plumpos/guests', '').finally(() => signalAgent('CONT'));
   t.deepEqual(await job(), [
     125,
     '',
