@@ -78,7 +78,9 @@ test.serial('a home that has been frozen beyond orphan-ttl learns why its host e
   const job = await start('orphan', '--on n1', 'ready; sleep 1000');
   const signalAgent = (name) => lab.on('head', 'sh', '-c', killAgent(true).replace('-9', `-${name}`));
   await signalAgent('STOP');
-  await untilOn('n1', 'ls /run/plumpos/guests', '').finally(() => signalAgent('CONT'));
+  t.teardown(() => signalAgent('CONT'));
+  await untilOn('n1', 'ls /run/plumpos/guests', '');
+  await signalAgent('CONT');
   t.deepEqual(await job(), [
     125,
     '',

@@ -22,6 +22,7 @@ export interface MemberMemory {
 const MAX_REMEMBERED = 4096;
 /** A member that has been silent for longer is not expected to answer the next request in time. */
 const SILENT_MS = 5000;
+const RETURN_MS = 30_000;
 
 export class HostLiveness {
   readonly #clock: Clock;
@@ -31,6 +32,7 @@ export class HostLiveness {
   readonly #memory: MemberMemory;
   readonly #current: () => readonly NodeView[];
   readonly #seen: Map<string, SeenMember>;
+  #aliveSince = new Map<string, number>();
   #members: readonly NodeView[] = [];
   /** Whether another agent has run on this member since it booted. */
   readonly hasEarlierAgent: boolean;
@@ -86,10 +88,19 @@ export class HostLiveness {
     return this.silentMs(member) <= SILENT_MS;
   }
 
+  /** Gossip can list a member as alive again well before it answers a poll. */
+  hasJustReturned(member: string): boolean {
+    const isAlive = this.#current().some(({ overlay, state }) => overlay === member && state === 'alive');
+    const now = this.#clock.now();
+    return isAlive && now - (this.#aliveSince.get(member) ?? now) < RETURN_MS;
+  }
+
   /** Takes the current member list, and saves any changes. */
   see(members: readonly NodeView[]): void {
     if (members === this.#members) return;
     this.#members = members;
+    const alive = members.flatMap(({ state, overlay }) => (state === 'alive' ? overlay : []));
+    this.#aliveSince = new Map(alive.map((member) => [member, this.#aliveSince.get(member) ?? this.#clock.now()]));
     const changed = members.filter(
       (member) => (member.state === 'alive' || member.state === 'left') && this.#isNew(member),
     );

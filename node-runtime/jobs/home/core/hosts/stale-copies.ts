@@ -72,9 +72,10 @@ export class StaleCopies {
       throw new PlumpError('PLUMP_REFUSED', "the member must first remove a stale copy of this user's job");
   }
 
-  /** Whether the copy's member answers and has not failed to remove it. */
+  /** Whether the copy's member answers or is about to, and has not failed to remove it. */
   isGoing(copy: StaleCopy): boolean {
-    return this.#home.liveness.answers(copy.member) && !this.#backoffs.has(copy);
+    const { liveness } = this.#home;
+    return (liveness.answers(copy.member) || liveness.hasJustReturned(copy.member)) && !this.#backoffs.has(copy);
   }
 
   /** Whether the copy may still be running with access to home's files. Home cannot fence a copy on itself. */

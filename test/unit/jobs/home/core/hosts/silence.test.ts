@@ -87,6 +87,16 @@ test('orphan-ttl bounds the wait, and the host stays fenced until it has confirm
   t.is(room.journal.size, 0);
 });
 
+test('a host with a copy that was given up takes a new job as soon as home has returned', async (t) => {
+  const { room, pass } = await jobsOnNode({ lostTtlMs: MINUTE_MS });
+  room.goAway();
+  room.member('n1').suspect = true;
+  await pass(2);
+  room.comeBack();
+  room.member('n1').suspect = false;
+  t.is(room.hostName(await room.run('n1', { pid: 200 })), 'n1');
+});
+
 for (const [outcome, programs, place, expected] of [
   ['jobs with --retries start again at home', [RETRIES, RETRIES], {}, ['home', 'home']],
   ['a job with --checkpoint is resumed at home', [{ recovery: { checkpointMs: 10_000 } }], {}, ['home']],
