@@ -23,8 +23,8 @@ enum { MAX_WAITERS = 4096, MAX_DELAY_MS = 50, WAITS = NO_REPLY + 1 };
 static struct waiter {
 	struct ticket ticket;
 	uint64_t node;
-	uint32_t job;
 	struct fuse_lk_in in;
+	uint32_t job;
 	/* Otherwise it only waits for the first lock of a new file. */
 	int blocks;
 } waiters[MAX_WAITERS];
@@ -79,7 +79,7 @@ int locks_set(struct request *request)
 {
 	const struct fuse_lk_in *in = request->body;
 	const struct fuse_in_header *head = request->head;
-	struct waiter waiter = { request->ticket, head->nodeid, head->gid, *in, head->opcode == FUSE_SETLKW };
+	struct waiter waiter = { request->ticket, head->nodeid, *in, head->gid, head->opcode == FUSE_SETLKW };
 	int result = attempt(request->node, &waiter, 1);
 	request->ticket = waiter.ticket;
 	retry_soon();
