@@ -5,6 +5,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { callerIgnores } from '../../../common/cli/caller.ts';
 import { messageOf, PlumpError } from '../../../common/base/errors.ts';
+import { complainsAboutSpace } from '../../../common/guesses/space-complaints.ts';
 import { SpawnError } from '../../../system/linux/process/posix-spawn.ts';
 import type { JobTotals, JobView } from '../../../common/model/job/job.ts';
 import { fullDiskAmong } from '../../client/store/full-disk.ts';
@@ -130,7 +131,7 @@ export class JobRunner {
       const submittedAt = Date.now();
       const exit = await this.#try({ ...request, retryOf, hasRetry: tries < (this.#options.tries ?? 1) }, waits);
       const times = { submittedAt, endedAt: Date.now() };
-      full = this.#fullDirectories(exit);
+      full = this.#fullDirectories(exit, request.output);
       if (exit.fullFile !== undefined) this.#lastFull = full;
       const asks = exit.pid !== undefined && !signal.aborted && (details || hasFailed(exit));
       const view = asks ? await finalView(place, exit.pid, () => signal.aborted) : undefined;
@@ -154,15 +155,16 @@ export class JobRunner {
     }
   }
 
-  /** Returns where the job may have failed for lack of space, or nothing if it has not. */
-  #fullDirectories(exit: Ending): readonly string[] {
+  /** Returns where the job has failed for lack of space, or nothing if it has not. */
+  #fullDirectories(exit: Ending, output: JobOutput): readonly string[] {
     if (!hasFailed(exit) || !exit.started) return [];
     if (exit.fullFile !== undefined) {
       if (exit.writeErrno !== 0) return [Spool.directory ?? os.tmpdir()];
       return [exit.fullFile === '' ? workingDirectory() : path.dirname(exit.fullFile)];
     }
     // Home sees no failed write of a job that runs there, and no failed creation of a file.
-    return this.#options.detached !== undefined && fullDiskAmong(['.']) !== undefined ? [workingDirectory()] : [];
+    const hasComplained = this.#options.detached !== undefined && output.tails().some(complainsAboutSpace);
+    return hasComplained && fullDiskAmong(['.']) !== undefined ? [workingDirectory()] : [];
   }
 
   async #try(request: JobRequest, waits: JobWaits | undefined): Promise<Ending> {

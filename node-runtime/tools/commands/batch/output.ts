@@ -15,6 +15,8 @@ export type Buffering = 'job' | 'line' | 'none';
 
 /** The stdout or stderr of a job, and how much of it is printed. */
 class Capture extends Spool {
+  /** Where the output of the last try begins. */
+  tryStart = 0;
   printed = 0;
   midLine = false;
   #searched = 0;
@@ -47,8 +49,17 @@ export class JobOutput implements Disposable {
   /** Returns the files for the next try. @throws PlumpError PLUMP_DISK */
   nextTry(): readonly Spool[] {
     if (!this.#keepsAllTries) this[Symbol.dispose]();
+    for (const capture of this.captures) capture.tryStart = capture.size;
     while (this.captures.length < 2) this.captures = [...this.captures, new Capture()];
     return this.captures;
+  }
+
+  /** Returns the ends of the last try's stdout and stderr as byte strings. */
+  tails(): string[] {
+    return this.captures.map((capture) => {
+      const [tail] = capture.read(Math.max(capture.tryStart, capture.size - CHUNK_BYTES));
+      return tail?.toString('latin1') ?? '';
+    });
   }
 
   /** Drops the stdout of a try that has no result, unless that is printed while the job runs. */

@@ -1,0 +1,23 @@
+// Which jobs wait for a full disk. A script stands in for the deputy, and the disk is a small tmpfs.
+import path from 'node:path';
+import test from 'ava';
+import { LocalBatch } from '../../helpers/tools/local-batch.ts';
+
+const FILL = 'mkdir disk; mount -t tmpfs -o size=128k tmpfs disk && head -c 128k /dev/zero >disk/filler';
+const fixture = (name: string) => `${process.execPath} ${path.join(import.meta.dirname, '../../fixtures', name)}`;
+
+let local: LocalBatch;
+test.before(async () => {
+  local = await LocalBatch.open();
+});
+test.after.always(() => local[Symbol.dispose]());
+
+const withFullDisk = (script: string, files = {}) =>
+  local.run('unshare', ['-Urm', 'sh', '-c', `${FILL}; ${script}`], { files });
+
+test.serial('in a full directory, a sweep repeats only a job that has complained about space', async (t) => {
+  const run = (command: string) => withFullDisk(`cd disk; ${fixture('detached-job.ts')} '${command}'`);
+  t.like(await run('echo bad input >&2; exit 3'), { stdout: 'status 3\n' });
+  for (const command of ['echo a >out', 'seq 3 2>&1 >out'])
+    t.like(await run(command), { stdout: 'job 1 has met a full disk, and runs again\nstatus 0\n' });
+});
