@@ -59,9 +59,19 @@ export class HostScores {
     return this.#scores.values().some((other) => (streak.isBroken ? !isSuspect(other.streak) : !other.hasFailedLast));
   }
 
-  /** Whether the host is failing, and no trial is due. */
+  /** Whether first tries avoid the host: it is failing, the program is not the likelier cause, and no trial is due. */
   isSetAside(host: string, now: number): boolean {
-    return this.isFailing(host) && now < (this.#of(host).streak?.nextTrialAt ?? 0);
+    const streak = this.#scores.get(host)?.streak;
+    if (streak === undefined || now >= streak.nextTrialAt) return false;
+    return this.isFailing(host) && (streak.isBroken || !this.#blamesProgram());
+  }
+
+  /** A host without a result proves nothing, and a broken program is likelier than a majority of broken PCs. */
+  #blamesProgram(): boolean {
+    const scores = [...this.#scores.values()];
+    const suspects = scores.filter(({ streak }) => isSuspect(streak));
+    const better = scores.filter(({ hasFailedLast }) => !hasFailedLast);
+    return suspects.length > better.length && !better.some(({ hasSucceeded }) => hasSucceeded);
   }
 
   #addSuccess({ host, order, failedOn }: HostResult, now: number): void {

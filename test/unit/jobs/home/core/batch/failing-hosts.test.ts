@@ -9,6 +9,8 @@ interface Sweep {
   readonly jobs: number;
   readonly tries?: number;
   readonly jobMs?: number;
+  /** The time of job 1, whatever its result is. */
+  readonly firstJobMs?: number;
   fails(host: string, seq: number): boolean;
 }
 
@@ -19,19 +21,20 @@ const tryAt = (seq: number, pid: number, array = 0): Program => ({
 });
 
 /** Keeps eight jobs submitted. A job that fails does so at once. */
-async function runSweep({ jobs, tries = 1, jobMs = 3000, fails }: Sweep) {
+async function runSweep({ jobs, tries = 1, jobMs = 3000, firstJobMs, fails }: Sweep) {
   const { room } = new BalancedRoom('n1', 'n2');
   await room.clock.passGently(5000);
-  const runs: { seq: number; host: string; hasFailed: boolean }[] = [];
+  const runs: { seq: number; host: string; hasFailed: boolean; at: number }[] = [];
   const notices: string[] = [];
   let [next, pid, working] = [1, 100, 8];
   const succeeds = async (seq: number) => {
     const job = await room.ask('best', tryAt(seq, pid++)).then((answer) => ('job' in answer ? answer.job : undefined));
     const host = room.hostName(job!);
     const hasFailed = fails(host, seq);
-    runs.push({ seq, host, hasFailed });
+    runs.push({ seq, host, hasFailed, at: room.clock.now() });
     notices.push(...room.home.startNotices(job!));
-    await new Promise<void>((resolve) => room.clock.after(hasFailed ? 50 : jobMs, resolve));
+    const usualMs = hasFailed ? 50 : jobMs;
+    await new Promise<void>((resolve) => room.clock.after(seq === 1 ? (firstJobMs ?? usualMs) : usualMs, resolve));
     room.home.ended(job!.id, job!.deputy.token, hasFailed ? 139 : 0);
     return !hasFailed;
   };
@@ -65,6 +68,10 @@ test('two broken PCs do not excuse each other', async (t) => {
   t.deepEqual([failed, notices.length], [0, 2]);
 });
 
+test('one retry saves every job although most PCs are broken and none has succeeded yet', async (t) => {
+  t.like(await runSweep({ jobs: 30, tries: 2, jobMs: 20_000, fails: (host) => host !== 'n1' }), { failed: 0 });
+});
+
 test('a PC that works again gets its share of the jobs', async (t) => {
   const { runs } = await runSweep({ jobs: 100, fails: (host, seq) => host === 'n2' && seq < 20 });
   t.true(runs.slice(-15).filter(({ host }) => host === 'n2').length >= 4);
@@ -82,6 +89,12 @@ for (const tries of [1, 3])
       t.deepEqual(notices, []);
       t.is(new Set(runs.filter(({ seq }) => seq > 33).map(({ host }) => host)).size, 3);
     });
+
+test('a program that fails everywhere keeps its hosts while one of them has finished nothing', async (t) => {
+  const { runs } = await runSweep({ jobs: 30, firstJobMs: 100_000, fails: () => true });
+  const lastStartMs = runs.at(-1)!.at - runs[0]!.at;
+  t.true(lastStartMs < 20_000, `the last job started after ${lastStartMs} ms`);
+});
 
 test('a retry starts on the host of its failure if it may use no other', async (t) => {
   const room = new MoveRoom();
