@@ -21,3 +21,21 @@ test.serial('in a full directory, a sweep repeats only a job that has complained
   for (const command of ['echo a >out', 'seq 3 2>&1 >out'])
     t.like(await run(command), { stdout: 'job 1 has met a full disk, and runs again\nstatus 0\n' });
 });
+
+const DEPUTY = `#!/bin/sh
+if [ "$SLURM_JOB_ID" ]; then echo confirm 1 >&3; head -c 1 <&3 >/dev/null; fi
+echo started 1 >&3; echo try >>tries
+echo result >disk/out || { echo no-space $PWD/disk/out >&3; exit 1; }`;
+
+/** Runs `action` when the command has said that it waits, or has ended. Prints its status and the number of tries. */
+function whenWaiting(command: string, action: string) {
+  const script = `chmod +x plumpos; PATH=$PWD:$PATH; ${command} >said 2>&1 &
+until grep -q 'disk is full' said || ! kill -0 $!; do sleep 0.1; done; ${action}; wait $!; echo $? $(wc -l <tries)`;
+  return withFullDisk(script, { plumpos: DEPUTY });
+}
+
+test.serial('--resume in the foreground waits for space before a repeat, and can be interrupted', async (t) => {
+  const batch = 'batch --resume --joblog log echo ::: a';
+  t.like(await whenWaiting(batch, 'sleep 1; rm disk/filler'), { stdout: '0 2\n' });
+  t.regex((await whenWaiting(batch, 'kill $!')).stdout, /^1\d\d 1\n$/);
+});

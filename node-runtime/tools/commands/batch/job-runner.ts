@@ -16,6 +16,7 @@ import { type FinalView, finalView, wasLost, wasRefused } from './final-view.ts'
 import { hasFailed, type HostedExit, type JobExit, PLUMPOS_FAILED } from './job-log.ts';
 import type { JobOutput } from './output.ts';
 import type { Place } from './place.ts';
+import { SpaceWait } from './space-wait.ts';
 import { Spool, spoolWriteError } from './spool.ts';
 
 export interface JobRequest {
@@ -80,6 +81,7 @@ export class JobRunner {
   #newest: Deputy | undefined;
   readonly #stop = new AbortController();
   readonly #directory = workingDirectory();
+  readonly #spaceWait = new SpaceWait();
   /** Where a write has last failed for space. The other jobs would fail there too. */
   #lastFull: readonly string[] = [];
 
@@ -152,6 +154,7 @@ export class JobRunner {
       // Its output may be what has filled the disk.
       request.output.dropStdout();
       if (isRepeatable) warn(`job ${request.seq} ${lossText(attempt)}, and runs again`);
+      if (isRepeatable && waits === undefined) await this.#spaceWait.untilFree(full, warn, signal);
     }
   }
 
