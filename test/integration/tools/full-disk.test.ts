@@ -39,3 +39,8 @@ test.serial('--resume in the foreground waits for space before a repeat, and can
   t.like(await whenWaiting(batch, 'sleep 1; rm disk/filler'), { stdout: '0 2\n' });
   t.regex((await whenWaiting(batch, 'kill $!')).stdout, /^1\d\d 1\n$/);
 });
+
+test.serial('sbatch --requeue keeps its repeats while the disk of its data is full', async (t) => {
+  // The supervisor looks again after 5 s.
+  t.like(await whenWaiting(fixture('requeued-job.ts'), 'sleep 6; rm disk/filler'), { stdout: '0 2\n' });
+});

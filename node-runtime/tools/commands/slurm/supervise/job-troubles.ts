@@ -1,5 +1,6 @@
 // Holds back the Slurm jobs that have met a trouble that can pass, and stores the reason for squeue.
 import { type Clock, sleep } from '../../../../common/base/clock.ts';
+import { fullDiskAmong } from '../../../client/store/full-disk.ts';
 import type { Store } from '../../../client/store/store.ts';
 import type { OpenMembers } from '../../sweeps/member-needs.ts';
 import { WaitLimit } from '../../sweeps/wait-limit.ts';
@@ -23,6 +24,8 @@ export class JobTroubles {
   /** By job number. */
   readonly #limits = new Map<number, WaitLimit>();
   readonly #held = new Set<number>();
+  /** The directory in which a held job needs space. */
+  readonly #fullDirectories = new Map<number, string>();
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -41,9 +44,18 @@ export class JobTroubles {
     return true;
   }
 
-  /** A task has run, so a later trouble gets the whole time again. */
+  /** Holds a job while the directory is full. Returns false if it has waited long enough. */
+  holdForSpace(job: Job, directory: string): boolean {
+    const reason = fullDiskAmong([directory]);
+    if (reason === undefined) return true;
+    if (!this.hold(job, reason)) return false;
+    this.#fullDirectories.set(job.number, directory);
+    return true;
+  }
+
+  /** A task has run, so a later trouble gets the whole time again. That does not end another task's wait for space. */
   passed({ number }: Job): void {
-    this.#limits.delete(number);
+    if (!this.#fullDirectories.has(number)) this.#limits.delete(number);
   }
 
   /** Forgets the jobs that have ended or were cancelled. */
@@ -52,8 +64,15 @@ export class JobTroubles {
     for (const number of this.#limits.keys()) if (!numbers.has(number)) this.#limits.delete(number);
   }
 
-  async #wait({ number, definition }: Job, reason: string, limit: WaitLimit): Promise<void> {
-    const { clock, members, onDue } = this.#deps;
+  async #hasChance({ number, definition }: Job): Promise<boolean> {
+    const directory = this.#fullDirectories.get(number);
+    if (directory !== undefined) return fullDiskAmong([directory]) === undefined;
+    return await this.#deps.members.canTake(definition.runOptions);
+  }
+
+  async #wait(job: Job, reason: string, limit: WaitLimit): Promise<void> {
+    const { number } = job;
+    const { clock, onDue } = this.#deps;
     this.#held.add(number);
     this.#write(
       'INSERT INTO waits VALUES (?1, ?2) ON CONFLICT DO UPDATE SET reason = ?2 WHERE reason != ?2',
@@ -61,7 +80,8 @@ export class JobTroubles {
       reason,
     );
     do await sleep(clock, RETRY_DELAY_MS);
-    while (this.#limits.has(number) && limit.allowsMore() && !(await members.canTake(definition.runOptions)));
+    while (this.#limits.has(number) && limit.allowsMore() && !(await this.#hasChance(job)));
+    this.#fullDirectories.delete(number);
     this.#held.delete(number);
     onDue();
     await sleep(clock, SHOWN_MS);

@@ -13,7 +13,7 @@ import { outcomeOf } from '../dependency.ts';
 import { cancelTasks, type Job, type JobLaunch, readJobs, readTasks, type Task, type TaskRow } from '../tasks.ts';
 import { JobTroubles } from './job-troubles.ts';
 import { removeAllScripts } from './task-files.ts';
-import { recordResult, recordStart, recoverTasks } from './task-records.ts';
+import { mayRequeue, recordResult, recordStart, recoverTasks } from './task-records.ts';
 import { type Result, TaskRun } from './task-run.ts';
 
 const RETRY_DELAY_MS = 5000;
@@ -109,7 +109,9 @@ export class SlurmTasks {
     this.#runs.set(task.id, run);
     let result = await run.result;
     const isRefused = result.wasRefused === true;
-    if (run.hasStarted && !isRefused) this.#troubles.passed(task);
+    if (result.fullDirectory !== undefined && mayRequeue(task))
+      result = { ...result, isLost: this.#troubles.holdForSpace(task, result.fullDirectory) };
+    else if (run.hasStarted && !isRefused) this.#troubles.passed(task);
     const isHeld = result.trouble !== undefined && this.#troubles.hold(task, result.trouble);
     if (isHeld || (isRefused && awaitsMembers(task.submitted))) result = { state: 'PENDING' };
     if (run.hasStarted || result.state !== 'PENDING') await this.#record({ task, result });

@@ -15,9 +15,14 @@ export function recordStart(store: Store, { id }: Task, pid: number): boolean {
   return store.run(sql, pid, Date.now(), id) === 1;
 }
 
+export function mayRequeue({ restarts, definition }: Task): boolean {
+  return definition.requeues && restarts < MAX_RESTARTS;
+}
+
 /** A task that has been cancelled meanwhile ends as CANCELLED, whatever its result is. Call it in a transaction. */
-export function recordResult(store: Store, { id, number, restarts, definition }: Task, result: Result): void {
-  const requeues = result.isLost === true && definition.requeues && restarts < MAX_RESTARTS;
+export function recordResult(store: Store, task: Task, result: Result): void {
+  const { id, number, restarts } = task;
+  const requeues = result.isLost === true && mayRequeue(task);
   const again = `UPDATE tasks SET state = 'PENDING', pid = NULL, started = NULL, restarts = ?
     WHERE id = ? AND state IN ('PENDING', 'RUNNING')`;
   if ((requeues || result.state === 'PENDING') && store.run(again, restarts + Number(requeues), id) === 1) return;

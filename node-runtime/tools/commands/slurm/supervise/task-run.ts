@@ -1,5 +1,6 @@
 // One try at a Slurm job, from the start of its deputy to its result.
 import os from 'node:os';
+import path from 'node:path';
 import { messageOf } from '../../../../common/base/errors.ts';
 import type { JobView } from '../../../../common/model/job/job.ts';
 import { lacksSpace } from '../../../client/store/full-disk.ts';
@@ -26,6 +27,8 @@ export interface Result
   readonly trouble?: string | undefined;
   /** Its host or its home has gone down, or its output has met a full disk, so --requeue applies. */
   readonly isLost?: boolean;
+  /** Where home could not write one of its files for lack of space. */
+  readonly fullDirectory?: string;
 }
 
 export const HOME_DOWN: Result = { state: 'FAILED', status: PLUMPOS_FAILED, reason: 'NodeDown', isLost: true };
@@ -148,7 +151,7 @@ export class TaskRun {
   }
 
   #resultOf(exit: Exit, view: FinalView): Result {
-    const { status, signal, totals, isHomeGone } = exit;
+    const { status, signal, totals, isHomeGone, fullFile } = exit;
     if (this.#startedAt === undefined && (isHomeGone || signal !== 0)) return { state: 'PENDING' };
     if (this.#startedAt === undefined || wasRefused(exit, view)) {
       const trouble =
@@ -168,7 +171,10 @@ export class TaskRun {
       ...facts,
       state: 'FAILED',
       reason: signal === 0 ? 'NonZeroExitCode' : 'RaisedSignal',
-      isLost: exit.fullFile !== undefined,
+      ...(fullFile !== undefined && {
+        isLost: true,
+        fullDirectory: path.resolve(this.task.definition.directory, path.dirname(fullFile)),
+      }),
     };
   }
 }
