@@ -157,12 +157,13 @@ test.serial('work waits for a member that is closed and then off, and says why',
   await lab.ok('off', 'n1');
   await says(sh, 'squeue', 'PD.*ReqNodeNotAvail');
   await sh('sbatch --wait -o other --wrap true');
+  const late = await sh('sbatch --parsable -w n1 -o late --wrap true');
   await lab.ok('start', 'n1');
   // The node gets its settings back from the others.
   await says(sh, 'plumpos run --on n1 true', 'takes no guests');
   await lab.on('n1', 'plumpos', 'ctl', 'noblock');
   t.like(await waited, { status: 0 });
-  await completes(sh, id);
+  for (const each of [id, late]) await completes(sh, each);
   t.deepEqual([await resultOf(sh, number), await sh('cat slurm-* | xargs')], ['1 2 3', 'ran ran ran']);
 });
 

@@ -1,5 +1,5 @@
 // Reads the CPUs, memory and time that the options of sbatch ask for.
-import { isLiving, type NodeView } from '../../../common/model/member/member.ts';
+import type { NodeView } from '../../../common/model/member/member.ts';
 import { findNode } from '../../../common/model/member/find-node.ts';
 import { signalNumber } from '../jobs/signal-word.ts';
 import { listOf, usage } from './getopt.ts';
@@ -41,7 +41,10 @@ export function runOptionsFor(
 ): string[] {
   const named = (list: string | undefined) => listOf(list)?.map((name) => findNode(members, name));
   const [only, not] = [named(options.nodelist), named(options.exclude)];
-  const allowed = (only ?? members).filter((member) => isLiving(member) && not?.includes(member) !== true);
+  // A member that is off may return, so the job waits for it.
+  const allowed = (only ?? members).filter(
+    (member) => member.state !== 'incompatible' && not?.includes(member) !== true,
+  );
   if (!allowed.some((member) => member.cpus >= cpus && member.memoryMB >= (memoryMB ?? 0))) {
     const wanted = `${cpus} ${cpus === 1 ? 'CPU' : 'CPUs'}${memoryMB === undefined ? '' : ` and ${memoryMB} MB`}`;
     throw usage(

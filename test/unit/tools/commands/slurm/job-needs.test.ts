@@ -1,0 +1,16 @@
+// Which members a job may wait for.
+import test from 'ava';
+import type { MemberState, NodeView } from '#runtime/common/model/member/member.ts';
+import { readNeeds, runOptionsFor } from '#runtime/tools/commands/slurm/job-needs.ts';
+import type { SbatchOptions } from '#runtime/tools/commands/slurm/sbatch-options.ts';
+
+const n1 = (state: MemberState) => ({ name: 'n1', state, cpus: 2, memoryMB: 24_102 }) as NodeView;
+const submit = (options: SbatchOptions, member: NodeView) => runOptionsFor(readNeeds(options), options, [member]);
+const REFUSED = { message: /configuration is not available/ };
+
+test('sbatch accepts a job for a member that is off, unless that could never run it', (t) => {
+  for (const state of ['dead', 'left'] as const)
+    t.deepEqual(submit({ nodelist: 'n1' }, n1(state)), ['--cores=1', '--only=n1']);
+  t.throws(() => submit({ nodelist: 'n1', ntasks: '3' }, n1('dead')), REFUSED);
+  t.throws(() => submit({ nodelist: 'n1' }, n1('incompatible')), REFUSED);
+});
