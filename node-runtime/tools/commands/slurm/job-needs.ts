@@ -1,6 +1,7 @@
 // Reads the CPUs, memory and time that the options of sbatch ask for.
 import type { NodeView } from '../../../common/model/member/member.ts';
 import { findNode } from '../../../common/model/member/find-node.ts';
+import { maxJobMemoryMB } from '../../../common/model/member/memory-reserve.ts';
 import { signalNumber } from '../jobs/signal-word.ts';
 import { listOf, usage } from './getopt.ts';
 import { GPU_OPTIONS, type SbatchOptions } from './sbatch-options.ts';
@@ -45,8 +46,8 @@ export function runOptionsFor(
   const allowed = (only ?? members).filter(
     (member) => member.state !== 'incompatible' && not?.includes(member) !== true,
   );
-  if (!allowed.some((member) => member.cpus >= cpus && member.memoryMB >= (memoryMB ?? 0))) {
-    const wanted = `${cpus} ${cpus === 1 ? 'CPU' : 'CPUs'}${memoryMB === undefined ? '' : ` and ${memoryMB} MB`}`;
+  if (!allowed.some((member) => member.cpus >= cpus && maxJobMemoryMB(member.memoryMB) >= (memoryMB ?? 0))) {
+    const wanted = `${cpus} ${cpus === 1 ? 'CPU' : 'CPUs'}${memoryMB === undefined ? '' : ` and ${memoryMB} MB for jobs`}`;
     throw usage(
       `Requested node configuration is not available: a job runs on one PC, and none that it may use has ${wanted}`,
     );

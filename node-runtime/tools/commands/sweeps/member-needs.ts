@@ -3,6 +3,7 @@ import { is32Bit } from '../../../common/model/cpu/architecture.ts';
 import { sameCpuObstacle } from '../../../common/model/cpu/same-cpu.ts';
 import { nodesCalled } from '../../../common/model/member/find-node.ts';
 import type { NodeView } from '../../../common/model/member/member.ts';
+import { maxJobMemoryMB } from '../../../common/model/member/memory-reserve.ts';
 import { agentClient } from '../../client/agent-client.ts';
 
 /** All waiting jobs share one answer for this long, because the agent asks every member for it. */
@@ -24,7 +25,7 @@ export function hasFittingMember(members: readonly NodeView[], runOptions: reado
     (member) =>
       !not.includes(member) &&
       member.cpus >= (Number(valueOf('cores')) || 1) &&
-      member.memoryMB * 2 ** 20 >= bytes &&
+      maxJobMemoryMB(member.memoryMB) * 2 ** 20 >= bytes &&
       (!is32Bit(member) || valueOf('needs') !== undefined) &&
       (!runOptions.includes('--same-cpu') || sameCpuObstacle(home, member) === undefined),
   );
