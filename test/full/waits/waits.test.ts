@@ -62,6 +62,8 @@ test.serial('what no member could ever run fails at once', async (t) => {
     t.like(await sh.try(`timeout 90 plumpos sweeps wait ${number}`), { status: 1 });
     t.regex((await sh.try(`plumpos sweeps output ${number}`)).stderr, reason);
   }
+  await sh.try('mkdir -m 0 shut; timeout 30 sbatch --wait --parsable -D shut/in --wrap true >id');
+  t.is(await sh('sacct -nXP -o state -j $(cat id)'), 'FAILED');
 });
 
 test.serial('a sweep outlives a full disk under its store, also if it is killed meanwhile', async (t) => {

@@ -1,5 +1,6 @@
 // The files of one Slurm job: the copy of its script, and its stdin, stdout and stderr.
 import {
+  accessSync,
   closeSync,
   constants,
   fstatSync,
@@ -25,6 +26,12 @@ const OUTPUT_FLAGS = O_WRONLY | O_CREAT | O_APPEND | O_NONBLOCK;
 /** The value of %a outside an array, as in Slurm. */
 const NO_INDEX = 4_294_967_294;
 const MAX_PADDING = 10;
+const LASTING_FAULTS: Readonly<Record<string, string>> = {
+  EACCES: 'permission denied',
+  ENOTDIR: 'not a directory',
+  ELOOP: 'too many symbolic links',
+  ENAMETOOLONG: 'name too long',
+};
 
 /** Hosts can reach this directory, unlike the store, so a script stays only while its job needs it. */
 function scriptDirectory(): string {
@@ -33,6 +40,17 @@ function scriptDirectory(): string {
 
 export function removeAllScripts(): void {
   for (const name of readdirSync(scriptDirectory())) rmSync(path.join(scriptDirectory(), name), { recursive: true });
+}
+
+/** Returns why the job cannot enter its directory, if waiting would not help. */
+export function directoryFault({ definition: { directory } }: Task): string | undefined {
+  try {
+    accessSync(`${directory}/.`, constants.X_OK);
+    return undefined;
+  } catch (error) {
+    const fault = LASTING_FAULTS[(error as NodeJS.ErrnoException).code ?? ''];
+    return fault && `cannot enter ${directory}: ${fault}`;
+  }
 }
 
 /** Returns why the job's files cannot be used now, if that can pass. */

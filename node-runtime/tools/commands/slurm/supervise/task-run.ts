@@ -10,7 +10,7 @@ import { hasFailed, PLUMPOS_FAILED } from '../../batch/job-log.ts';
 import type { Place } from '../../batch/place.ts';
 import { taskVariables } from '../job-variables.ts';
 import { idText, type JobLaunch, type State, type Task, type TaskRow } from '../tasks.ts';
-import { filesTrouble, TaskFiles } from './task-files.ts';
+import { directoryFault, filesTrouble, TaskFiles } from './task-files.ts';
 
 /** The time between SIGTERM and SIGKILL, which is Slurm's default KillWait. */
 const KILL_WAIT_MS = 30_000;
@@ -109,6 +109,8 @@ export class TaskRun {
     if (this.#endedAs !== undefined) return { state: 'PENDING' };
     const [task, { args, appends, umask }] = [this.task, this.#launch];
     const { directory, runOptions } = task.definition;
+    const fault = directoryFault(task);
+    if (fault !== undefined) return launchFailure(fault);
     const trouble = filesTrouble(task, this.#launch);
     if (trouble !== undefined) return { ...launchFailure(trouble), trouble };
     // Nothing else runs between this call and the start of the deputy, which inherits the mask.
