@@ -36,5 +36,10 @@ export interface SweepView {
   /** What it waits for, or why it has stopped early. */
   readonly text?: string;
   /** The programs that were edited while it ran, each with the first job that started afterwards. */
-  readonly edits?: readonly { readonly file: string; readonly fromJob: number }[];
+  readonly edits?: readonly {
+    readonly file: string;
+    readonly fromJob: number;
+    /** Only the jobs that `sweeps retry` has run are meant. */
+    readonly inRetry?: boolean;
+  }[];
 }

@@ -21,6 +21,8 @@ export type SweepPrograms = readonly {
   readonly file: string;
   readonly digest: string;
   readonly editedFrom: readonly number[];
+  /** The entries of `editedFrom` from this index on belong to retries. */
+  readonly editsBeforeRetry?: number;
 }[];
 
 /** A row of the table `sweeps`. Times are milliseconds since 1970. */
@@ -72,7 +74,9 @@ export function listSweeps(): SweepView[] {
 export function sweepView(row: SweepRow): SweepView {
   const { number, state, command, directory, joblog, total, done, failed, expectedEnd, ended, status, text } = row;
   const time = (ms: number) => new Date(ms).toISOString();
-  const edits = programsIn(row).flatMap(({ file, editedFrom }) => editedFrom.map((fromJob) => ({ file, fromJob })));
+  const edits = programsIn(row).flatMap(({ file, editedFrom, editsBeforeRetry = Infinity }) =>
+    editedFrom.map((fromJob, index) => ({ file, fromJob, ...(index >= editsBeforeRetry && { inRetry: true }) })),
+  );
   return {
     number,
     state,

@@ -28,6 +28,16 @@ export function programsOf(command: string, env: Variables): SweepPrograms {
   });
 }
 
+/** A retry goes back to earlier jobs, so an edited program loses its digest and is noted again at the first of them. */
+export function programsForRetry(programs: SweepPrograms): SweepPrograms {
+  return programs.map(({ file, digest, editedFrom, editsBeforeRetry = editedFrom.length }) => ({
+    file,
+    digest: editedFrom.length > 0 ? '' : digest,
+    editedFrom,
+    editsBeforeRetry,
+  }));
+}
+
 export class ProgramVersions {
   /** It is replaced whenever an edit is found. */
   programs: SweepPrograms;
@@ -40,14 +50,15 @@ export class ProgramVersions {
 
   /** Call it when a job has started. A job that was queued before an edit still runs the new version. */
   check(seq: number): void {
-    for (const [index, { file, digest, editedFrom }] of this.programs.entries()) {
+    for (const [index, program] of this.programs.entries()) {
+      const { file, digest, editedFrom } = program;
       const stamp = stampOf(file);
       if (stamp === undefined || stamp === this.#stamps.get(file) || editedFrom.length >= MAX_NOTES_PER_FILE) continue;
       const now = digestOf(file);
       if (now === undefined) continue;
       this.#stamps.set(file, stamp);
       if (now !== digest)
-        this.programs = this.programs.with(index, { file, digest: now, editedFrom: [...editedFrom, seq] });
+        this.programs = this.programs.with(index, { ...program, digest: now, editedFrom: [...editedFrom, seq] });
     }
   }
 }

@@ -1,7 +1,8 @@
 // Opens an ended sweep again, so that its failed and missing jobs run.
 import { PlumpError } from '../../../common/base/errors.ts';
 import type { Store } from '../../client/store/store.ts';
-import { markOf, type SweepRow, sweepRow } from '../../client/store/sweep-rows.ts';
+import { markOf, programsIn, type SweepRow, sweepRow } from '../../client/store/sweep-rows.ts';
+import { programsForRetry } from './program-versions.ts';
 import { checkLogIsFree, type SweepLaunch } from './submit-sweep.ts';
 import { checkLog } from './sweep-commits.ts';
 
@@ -22,8 +23,8 @@ export function reopenSweep(store: Store, number: number): boolean {
   store.addLaunch(number, { ...launch, request: { ...launch.request, options }, logBytes: logBytes + lines.length });
   store.run('DELETE FROM endedLaunches WHERE number = ?', number);
   const reopen = `UPDATE sweeps SET state = 'waiting', done = done - failed, failed = 0, isCancelled = 0, isRetried = 1,
-    ended = NULL, status = NULL, text = NULL WHERE number = ?`;
-  store.run(reopen, number);
+    ended = NULL, status = NULL, text = NULL, programs = ? WHERE number = ?`;
+  store.run(reopen, JSON.stringify(programsForRetry(programsIn(row))), number);
   return true;
 }
 

@@ -6,7 +6,11 @@ import type { Store } from '../../client/store/store.ts';
 import { type SweepRow, sweepView } from '../../client/store/sweep-rows.ts';
 
 export function editNotices({ edits = [] }: SweepView): string[] {
-  return edits.map(({ file, fromJob }) => `${file} was edited, and the new version ran from job ${fromJob} on`);
+  const notices = edits.map(
+    ({ file, fromJob, inRetry = false }) =>
+      `${file} was edited, and the new version ran ${inRetry ? 'for the retried jobs ' : ''}from job ${fromJob} on`,
+  );
+  return [...new Set(notices)];
 }
 
 /** Returns a function that prints each notice about a sweep once. */
