@@ -149,6 +149,20 @@ test.serial('a sweep waits when its results, or a directory that its command nam
   t.is(await sh('cat disk/named/out/1/*/stdout | xargs'), 'A A');
 });
 
+test.serial('a sweep whose trouble has passed does not run beside eight others', async (t) => {
+  const sh = userShell(lab, 'turns');
+  await lab.on('n1', 'plumpos', 'ctl', 'block');
+  const first = await sh('plumpos batch --detach --only n1 touch ::: ran');
+  await says(sh, 'plumpos sweeps', `sweep ${first}: no member`);
+  await sh(`touch ~/hold; for n in $(seq 8); do plumpos batch --detach --not n1 '${HELD}; : {}' ::: 1; done`);
+  await sh.until('plumpos sweeps | grep -c running', '8');
+  await lab.on('n1', 'plumpos', 'ctl', 'noblock');
+  await says(sh, 'plumpos sweeps', `sweep ${first}: 8 of your other sweeps`);
+  t.is(await sh('sleep 1; ls; rm ~/hold'), '');
+  await resultOf(sh, first);
+  await sh.until('plumpos ps --json', '[]');
+});
+
 test.serial('work waits for a member that is closed and then off, and says why', async (t) => {
   const sh = userShell(lab, 'off');
   await lab.on('n1', 'plumpos', 'ctl', 'block');

@@ -6,20 +6,17 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EXIT, messageOf } from '../../../common/base/errors.ts';
 import type { Store } from '../../client/store/store.ts';
-import { OUTPUT_FILES, type SweepRow, sweepDirectory } from '../../client/store/sweep-rows.ts';
+import { OUTPUT_FILES, sweepDirectory } from '../../client/store/sweep-rows.ts';
 import { tryLock } from '../../../system/linux/files/file-lock.ts';
 import { PLUMPOS } from '../../../system/linux/process/native-program.ts';
 import { INTERNAL_COMMANDS } from '../../../common/model/job/submission.ts';
 import { closeSweep, endSweep } from './sweep-end.ts';
+import { dueSweeps, type OpenSweep, openSweeps } from './sweep-turns.ts';
 
-/** Each takes the memory of a Node.js process. Sweeps that wait for a trouble to pass do not count. */
-const MAX_RUNNING = 8;
 /** Home ends the jobs of a process that was killed within this time, so none runs beside its second try. */
 const RESTART_DELAY_MS = 5000;
 /** A process that fails this often without finishing a job is not started again. */
 const MAX_FAILURES = 5;
-
-type OpenSweep = Pick<SweepRow, 'number' | 'state' | 'text' | 'isCancelled' | 'done'>;
 
 export class SweepProcesses {
   readonly #store: Store;
@@ -32,22 +29,15 @@ export class SweepProcesses {
   }
 
   hasWork(): boolean {
-    return this.#open().length > 0;
+    return openSweeps(this.#store).length > 0;
   }
 
   check(): void {
-    let running = 0;
-    for (const sweep of this.#open()) {
-      const isCounted = sweep.isCancelled === 0 && sweep.text === null && ['running', 'waiting'].includes(sweep.state);
-      if ((isCounted && ++running > MAX_RUNNING) || this.#occupied.has(sweep.number)) continue;
+    for (const sweep of dueSweeps(this.#store)) {
+      if (this.#occupied.has(sweep.number)) continue;
       this.#occupied.add(sweep.number);
       void this.#run(sweep).finally(() => this.#occupied.delete(sweep.number));
     }
-  }
-
-  #open(): OpenSweep[] {
-    const columns = 'number, state, text, isCancelled, done';
-    return this.#store.all(`SELECT ${columns} FROM sweeps JOIN launches USING (number) ORDER BY number`);
   }
 
   async #run({ number, done }: OpenSweep): Promise<void> {

@@ -1,7 +1,7 @@
 // Runs the batch of a sweep from its last commit, and keeps its row in the store up to date.
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { systemClock } from '../../../common/base/clock.ts';
+import { sleep, systemClock } from '../../../common/base/clock.ts';
 import { ERROR_CODES, EXIT, messageOf, PlumpError } from '../../../common/base/errors.ts';
 import { parseOptions } from '../../../common/cli/options.ts';
 import { processIo } from '../../../common/cli/process-io.ts';
@@ -24,11 +24,20 @@ import type { SweepLaunch } from './submit-sweep.ts';
 import { awaitsMembers } from './surroundings.ts';
 import { commitsOf, outputStream, restoreLog, restoreOutput } from './sweep-commits.ts';
 import type { SweepEnd } from './sweep-end.ts';
+import { AWAITS_TURN, mayRun } from './sweep-turns.ts';
 import { SweepWaits } from './sweep-waits.ts';
 
 const POLL_INTERVAL_MS = 500;
+const TURN_POLL_MS = 2000;
 const SILENT_HOSTS = "the hosts of some jobs do not answer; 'plumpos ps' shows those jobs as lost";
 const CANCELLED: SweepEnd = { state: 'cancelled', status: ERROR_CODES.PLUMP_STOPPED };
+
+/** What the sweep has last written to its row. */
+interface Report {
+  readonly values: string;
+  /** It counts among the sweeps that run. */
+  readonly holdsTurn: boolean;
+}
 
 export class SweepRun {
   readonly #store: Store;
@@ -38,7 +47,8 @@ export class SweepRun {
   readonly #versions: ProgramVersions;
   readonly #members = new OpenMembers();
   readonly #stop = new AbortController();
-  readonly #waits = new SweepWaits(systemClock(), this.#stop.signal);
+  readonly #clock = systemClock();
+  readonly #waits = new SweepWaits(this.#clock, this.#stop.signal);
   readonly #persist: Persist = (write) => this.#waits.persist(write);
   readonly #stderr = outputStream(2, this.#persist);
   /** A member that can run its jobs has been seen, so it may return. */
@@ -47,7 +57,7 @@ export class SweepRun {
   #hasStalledJobs = false;
   /** Set once the jobs run. */
   #batch: { readonly progress: Progress; readonly begun: number } | undefined;
-  #reported = '';
+  #reported: Report = { values: '', holdsTurn: false };
 
   constructor(store: Store, row: SweepRow, launch: SweepLaunch, directory: WorkingDirectory) {
     this.#store = store;
@@ -146,8 +156,11 @@ export class SweepRun {
     const wait = this.#waits.begin(stop);
     return {
       untilReady: async (directories) => {
-        await wait.during(() => this.#directory.enter() ?? fullDiskAmong(directories));
-        wait.hide();
+        for (; ; await sleep(this.#clock, TURN_POLL_MS, stop)) {
+          await wait.during(() => this.#directory.enter() ?? fullDiskAmong(directories));
+          wait.hide();
+          if (this.#takeTurn()) return;
+        }
       },
       afterRefusal: async (trouble) => {
         if (trouble !== undefined && this.#hadMember) {
@@ -170,21 +183,30 @@ export class SweepRun {
     };
   }
 
+  /** While some of its jobs still wait, the sweep holds no turn, and the others start only if one is free. */
+  #takeTurn(): boolean {
+    if (!this.#reported.holdsTurn) this.#poll();
+    return this.#reported.holdsTurn || mayRun(this.#store, this.#row.number);
+  }
+
   #poll(): void {
     // The store disappears when the head leaves its cluster.
     if (!existsSync(this.#store.directory)) return this.#stop.abort();
     try {
       this.#isCancelled = sweepRow(this.#store, this.#row.number).isCancelled === 1;
       if (this.#isCancelled) this.#stop.abort();
-      this.#report();
+      const report = () => this.#report();
+      this.#reported = this.#reported.holdsTurn ? report() : this.#store.transaction(report);
     } catch {
       // The next commit fails for the same reason.
     }
   }
 
-  #report(): void {
-    const [batch, { reason }] = [this.#batch, this.#waits];
-    if (batch === undefined && reason === undefined) return;
+  #report(): Report {
+    const batch = this.#batch;
+    const hasRoom = this.#reported.holdsTurn || mayRun(this.#store, this.#row.number);
+    const reason = this.#waits.reason ?? (hasRoom ? undefined : AWAITS_TURN);
+    if (batch === undefined && reason === undefined) return this.#reported;
     const { done, failed } = batch?.progress.counts ?? this.#row;
     const state = reason === undefined ? 'running' : 'waiting';
     const values = [
@@ -194,13 +216,13 @@ export class SweepRun {
       failed,
       JSON.stringify(this.#versions.programs),
     ];
-    if (values.join() === this.#reported) return;
+    if (values.join() === this.#reported.values) return this.#reported;
     const remainingMs = batch?.progress.remainingMs(this.#row.total, performance.now() - batch.begun);
     const end = remainingMs === undefined || reason !== undefined ? null : Math.round(Date.now() + remainingMs);
     const sql =
       'UPDATE sweeps SET state = ?, text = ?, done = ?, failed = ?, programs = ?, expectedEnd = ? WHERE number = ?';
     this.#store.run(sql, ...values, end, this.#row.number);
-    this.#reported = values.join();
+    return { values: values.join(), holdsTurn: reason === undefined && !this.#hasStalledJobs };
   }
 }
 
