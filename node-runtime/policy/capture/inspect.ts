@@ -27,6 +27,7 @@ import { readUnixFacts } from './linux/read-socket.ts';
 import { readAgain } from './linux/read-stat.ts';
 import { C_CONSTANTS } from '../../common/model/c-constants.ts';
 import { displayable, obstacle, type Obstacle } from '../../common/model/obstacles/obstacle.ts';
+import { withMappedLocks } from './linux/read-mapped-locks.ts';
 
 /** A process whose owner has been checked. */
 export interface OwnedProcess extends ProcessId {
@@ -112,16 +113,17 @@ async function inspectState(stats: readonly ProcessStat[], options: InspectOptio
     denied: new Set(),
   });
   if ('reasons' in early || isQuick) return early;
-  const [outsiders, denied, unix, needs, ties] = await Promise.all([
+  const [outsiders, denied, unix, needs, ties, locked] = await Promise.all([
     findOutsiders(tree, files),
     findDenied(tree, files, unexported),
     readUnixFacts(tree),
     readCommandNeeds(tree, options),
     findKernelTies(tree),
+    withMappedLocks(tree),
   ]);
   const around = { unexported, files, directories, outsiders, denied, ...unix };
-  const found = judge(tree, around);
-  const reasons = [...('reasons' in found ? found.reasons : []), ...needs, ...ties];
+  const found = judge(locked.tree, around);
+  const reasons = [...('reasons' in found ? found.reasons : []), ...needs, ...ties, ...locked.reasons];
   if ('reasons' in found || reasons.length > 0) return { reasons };
   // A process that has exited meanwhile has no program, and `inspect` reports that.
   const listings = found.plan.locks.length > 0 ? await lockListingObstacles(tree).catch(() => []) : [];

@@ -35,9 +35,12 @@ struct homefs_ticket {
 };
 
 struct homefs_lock {
-	/* The position among the locks that were set through this descriptor. The other fields are the answer. */
-	uint32_t index;
-	uint32_t owner, pid, type;
+	/*
+	 * The position among the locks that were set through this descriptor, or with a `job` among all its locks on
+	 * the file. The other fields are the answer.
+	 */
+	uint32_t index, job;
+	uint32_t owner, pid, type, padding;
 	uint64_t start, end;
 	struct homefs_ticket ticket;
 };
@@ -49,15 +52,25 @@ struct homefs_adoption {
 	struct homefs_ticket ticket;
 };
 
+/* A lock that lasts until the job's present mappings of this file are gone. */
+struct homefs_mapped_lock {
+	struct homefs_adoption adoption;
+	/* With `is_queued`, the job's frozen copy at home holds the lock until it is killed. */
+	uint32_t type, is_queued;
+	uint64_t start, end;
+};
+
 #define HOMEFS_JOB _IOWR('p', 0xf0, struct homefs_job)
 /* Fails with ENOENT after the last lock, and with EBUSY if the locks cannot leave this host. */
 #define HOMEFS_LIST_LOCK _IOWR('p', 0xf1, struct homefs_lock)
 #define HOMEFS_ADOPT _IOWR('p', 0xf2, struct homefs_adoption)
+/* Each open file of the job counts as a mapping, unless one of these calls has come through it. */
+#define HOMEFS_LOCK_MAPPED _IOWR('p', 0xf3, struct homefs_mapped_lock)
 
 static inline int is_homefs_call(uint32_t command)
 {
 	return command == (uint32_t)HOMEFS_JOB || command == (uint32_t)HOMEFS_LIST_LOCK ||
-	       command == (uint32_t)HOMEFS_ADOPT;
+	       command == (uint32_t)HOMEFS_ADOPT || command == (uint32_t)HOMEFS_LOCK_MAPPED;
 }
 
 /* FUSE does not tell OFD locks from POSIX locks. An F_OFD_GETLK of this byte shows the server the open file's id. */

@@ -82,6 +82,8 @@ const lock = object({
   end: integer(-1),
   /** Device and inode. For a lock in homefs it is the ticket with which the target takes it over, if there is one. */
   file: text({ max: 64 }),
+  /** The address of a mapping that holds it in place of `fd`. */
+  mapping: optional(integer(1)),
 });
 
 /** The state that the source records when it quiesces a job. */
@@ -127,6 +129,8 @@ export const decodeDumpRecord = object({
   files: optional(list(decodeHeldFile)),
   /** The locks in homefs, which are not in the images. */
   homeLocks: optional(list(lock)),
+  /** The temporary files of which a checkpoint has copies, which stand in for them if they are deleted. */
+  spares: optional(list(bytes(4096))),
   /** The members on which the processes with these stack addresses made their last exec, for /mfs/lastexec. */
   execs: optional(list(object({ stack: integer(), member: overlayAddressText }))),
   /** The PID that the job's next process or thread gets. Without it, the job counts from its `firstPid`. */

@@ -71,7 +71,6 @@ export const CAPTURE_KINDS = {
   'local-lock': { text: 'its lock on {path} would not hold on another member', remedy: 'lock a file instead' },
   'foreign-lock': { text: "it has locked {path}, which is not its user's" },
   'inherited-lock': { text: 'it holds a lock on {path} through a descriptor that it has inherited' },
-  'mapped-lock': { text: 'it may hold a lock on a mapped file for which it has no descriptor' },
   'listed-lock': { text: 'it holds a lock, and {program} may look for it in /proc, which lists no locks of a job' },
   'lock-rival': { text: 'process {pid}, which cannot be paused, has the locked file {path} open', remedy: USE_RUN },
   'busy-lock': { text: 'other processes keep opening its locked files', passes: 'often', remedy: TRY_AGAIN },

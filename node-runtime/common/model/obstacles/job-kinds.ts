@@ -42,6 +42,8 @@ export const JOB_KINDS = {
     remedy: 'try again after the copy',
   },
   'directory-lock': { text: 'its flock on {path} would not hold on another member', remedy: 'lock a file instead' },
+  'mapped-lock': { text: 'a mapping may hold a lock on {path} that cannot be passed on', remedy: START_THERE },
+  'awaited-lock': { text: 'another process waits for its lock on {path}', remedy: START_THERE },
   'wal-database': {
     text: 'the SQLite database {path} is open in WAL mode',
     remedy: "switch the database to 'PRAGMA journal_mode=DELETE'",

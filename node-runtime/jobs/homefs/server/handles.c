@@ -30,12 +30,20 @@ struct handle *handle_of(const struct node *node, uint64_t id)
 	return id < MAX_HANDLES && handles[id].node == node ? &handles[id] : NULL;
 }
 
-struct handle *handles_next_mappable(const struct node *node, struct handle *previous)
+struct handle *handles_next(const struct node *node, struct handle *previous)
 {
 	for (struct handle *each = previous == NULL ? handles : previous + 1; each < handles + next_id; each++)
-		if (each->node == node && each->access == O_RDWR)
+		if (each->node == node)
 			return each;
 	return NULL;
+}
+
+struct handle *handles_next_mappable(const struct node *node, struct handle *previous)
+{
+	struct handle *next = handles_next(node, previous);
+	while (next != NULL && next->access != O_RDWR)
+		next = handles_next(node, next);
+	return next;
 }
 
 unsigned handles_count_mappable(uint32_t job)
@@ -57,7 +65,7 @@ static struct handle *add_handle(const struct request *request, int fd, uint32_t
 	struct node *node = request->subject;
 	unsigned id = free_count > 0 ? free_ids[--free_count] : next_id++;
 	int access = flags & O_RDWR ? O_RDWR : flags & O_WRONLY ? O_WRONLY : O_RDONLY;
-	handles[id] = (struct handle){ node, fd, access, (flags & O_APPEND) != 0, 0, request->head->gid, 0, 0 };
+	handles[id] = (struct handle){ node, fd, access, (flags & O_APPEND) != 0, .job = request->head->gid };
 	node->opened[access]++;
 	node->is_precious |= node->cache->is_system;
 	node_hold(node);
@@ -157,7 +165,7 @@ static int answer_with_handle(struct request *request, int fd, uint32_t flags, i
 		close(fd);
 		return length;
 	}
-	add_handle(request, fd, flags, (void *)((char *)request->out + length))->has_created = has_created;
+	add_handle(request, fd, flags, (void *)((char *)request->out + length))->has_created = (uint8_t)has_created;
 	if (has_created) {
 		request->subject->has_creator = 1;
 		request->subject->creator = request->head->gid;

@@ -9,12 +9,14 @@ struct handle {
 	int fd;
 	/* `access` is O_RDONLY, O_WRONLY or O_RDWR. `caches` is for a directory. */
 	int access, appends, caches;
-	/* The job that opened it, if it is open for writing or may be a program. */
+	/* The job that has opened the file. */
 	uint32_t job;
 	/* The errno of a write that the host had already acknowledged. Every later write, close and fsync gets it. */
 	int error;
 	/* Its open has created the file. */
-	int has_created;
+	uint8_t has_created;
+	/* The shim has called through it. Otherwise it may belong to a mapping that keeps locks (mapped-locks.h). */
+	uint8_t has_descriptor, keeps_locks;
 };
 
 operation handles_open, handles_create, handles_create_unnamed;
@@ -22,7 +24,10 @@ operation handles_open, handles_create, handles_create_unnamed;
 /* Returns NULL unless this is a handle of the server for the node. */
 struct handle *handle_of(const struct node *node, uint64_t id);
 
-/* Returns the node's next handle that is open for reading and writing, or NULL. `previous` is NULL for the first. */
+/* Returns the node's next handle, or NULL. `previous` is NULL for the first. */
+struct handle *handles_next(const struct node *node, struct handle *previous);
+
+/* The same for the handles that are open for reading and writing. */
 struct handle *handles_next_mappable(const struct node *node, struct handle *previous);
 
 unsigned handles_count_mappable(uint32_t job);

@@ -34,8 +34,13 @@ int handover_list(struct node *node, uint64_t handle, struct homefs_lock *lock)
 		return -EBUSY;
 	LIST_EACH (link, &node->lock_holders) {
 		struct holder *holder = LIST_ITEM(link, struct holder, link);
+		if (lock->job == 0 ? holder->handle != handle : holder->job != lock->job)
+			continue;
+		if (holder->is_queued && pthread_tryjoin_np(holder->waiter, NULL) != 0)
+			return -EBUSY;
+		holder->is_queued = 0;
 		LIST_EACH (each, &holder->ranges)
-			if (holder->handle == handle && index++ == lock->index) {
+			if (index++ == lock->index) {
 				describe(holder, &LIST_ITEM(each, struct range, link)->lock, lock);
 				return 0;
 			}
@@ -56,8 +61,7 @@ int handover_lend(uint64_t secret)
 	return -1;
 }
 
-/* A deleted file is restored as a copy, whose locks are new ones. `fd` is -1 then. Returns 0 or an errno. */
-static int borrow(const struct node *node, const struct homefs_ticket *ticket, int *fd)
+int handover_borrow(const struct node *node, const struct homefs_ticket *ticket, int *fd)
 {
 	struct control_message message = { .type = CONTROL_BORROW, .secret = ticket->secret };
 	struct file_state state;
@@ -80,7 +84,7 @@ int handover_adopt(struct node *node, uint64_t handle, const struct homefs_adopt
 	LIST_EACH (link, &node->lock_holders)
 		if (ticket->port != 0 && LIST_ITEM(link, struct holder, link)->borrowed_secret == ticket->secret)
 			return 0;
-	int error = ticket->port == 0 ? 0 : borrow(node, ticket, &fd);
+	int error = ticket->port == 0 ? 0 : handover_borrow(node, ticket, &fd);
 	if (error != 0)
 		return -error;
 	struct holder *holder = holders_expect(node, adoption->is_flock ? HOLDS_FLOCK : HOLDS_RANGES, handle, fd);

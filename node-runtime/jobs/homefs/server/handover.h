@@ -18,6 +18,9 @@ int handover_adopt(struct node *node, uint64_t handle, const struct homefs_adopt
 /* Returns a duplicate of the descriptor that holds the locks with this secret, or -1 with errno. */
 int handover_lend(uint64_t secret);
 
+/* A deleted file is restored as a copy, whose locks are new ones. `fd` is -1 then. Returns 0 or an errno. */
+int handover_borrow(const struct node *node, const struct homefs_ticket *ticket, int *fd);
+
 /* Returns the number of the job's owners that hold a lock. With `owns`, their locks are no longer shared. */
 unsigned handover_count(uint32_t job, int owns);
 

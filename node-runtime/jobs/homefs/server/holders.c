@@ -34,7 +34,7 @@ static struct holder *find(const struct node *node, enum holder_kind kind, uint6
 {
 	LIST_EACH (link, &node->lock_holders) {
 		struct holder *holder = LIST_ITEM(link, struct holder, link);
-		if (holder->kind == kind && holder->owner == owner)
+		if (holder->kind == kind && holder->owner == owner && !holder->is_mapped)
 			return holder;
 	}
 	return NULL;
@@ -50,7 +50,7 @@ static int is_handle_shared(const struct node *node, uint64_t handle)
 	return 0;
 }
 
-static struct holder *add_with(struct node *node, enum holder_kind kind, uint64_t owner, uint64_t handle, int fd)
+struct holder *holders_add(struct node *node, enum holder_kind kind, uint64_t owner, uint64_t handle, int fd)
 {
 	struct holder *holder = allocate(sizeof *holder);
 	*holder = (struct holder){ .kind = kind, .owner = owner, .handle = handle, .fd = fd, .database_lock = F_UNLCK };
@@ -72,13 +72,17 @@ static struct holder *add(struct node *node, enum holder_kind kind, uint64_t own
 	errno = ENOLCK;
 	if (fd < 0)
 		return NULL;
-	struct holder *holder = add_with(node, kind, owner, handle, fd);
+	struct holder *holder = holders_add(node, kind, owner, handle, fd);
 	holder->shares_handle = (uint8_t)shares_handle;
 	return holder;
 }
 
-static void drop(struct node *node, struct holder *holder)
+void holder_drop(struct node *node, struct holder *holder)
 {
+	if (holder->is_queued) {
+		pthread_cancel(holder->waiter);
+		pthread_join(holder->waiter, NULL);
+	}
 	if (!holder->is_shared && holder->kind == HOLDS_FLOCK)
 		flock(holder->fd, LOCK_UN);
 	else if (!holder->is_shared)
@@ -96,7 +100,7 @@ static struct holder *expected_at(const struct node *node, enum holder_kind kind
 {
 	LIST_EACH (link, &node->lock_holders) {
 		struct holder *holder = LIST_ITEM(link, struct holder, link);
-		if (holder->kind == kind && holder->owner == EXPECTED && holder->handle == handle)
+		if (holder->kind == kind && holder->owner == EXPECTED && holder->handle == handle && !holder->is_mapped)
 			return holder;
 	}
 	return NULL;
@@ -106,8 +110,8 @@ struct holder *holders_expect(struct node *node, enum holder_kind kind, uint64_t
 {
 	struct holder *unused = expected_at(node, kind, handle);
 	if (unused != NULL)
-		drop(node, unused);
-	return fd < 0 ? add(node, kind, EXPECTED, handle) : add_with(node, kind, EXPECTED, handle, fd);
+		holder_drop(node, unused);
+	return fd < 0 ? add(node, kind, EXPECTED, handle) : holders_add(node, kind, EXPECTED, handle, fd);
 }
 
 int holders_is_database_byte(const struct node *node, const struct fuse_lk_in *in)
@@ -146,7 +150,7 @@ static void release_unused_database(struct node *node)
 	struct holder *database = find(node, HOLDS_DATABASE, 0);
 	if (database == NULL || strongest_database_lock(node, NULL) != F_UNLCK)
 		return;
-	drop(node, database);
+	holder_drop(node, database);
 }
 
 static int set_database_lock(struct node *node, struct holder *holder, const struct fuse_lk_in *in)
@@ -183,17 +187,23 @@ static struct holder *add_owner(struct node *node, const struct fuse_lk_in *in, 
 	return holder;
 }
 
-static int change_lock(struct holder *holder, const struct fuse_file_lock *lock)
+int holder_lock(const struct holder *holder, const struct fuse_file_lock *lock, int waits)
 {
 	struct flock range = range_of(lock);
+	if (holder->kind != HOLDS_FLOCK)
+		return checked(fcntl(holder->fd, waits ? F_OFD_SETLKW : F_OFD_SETLK, &range));
+	int operation = lock->type == F_UNLCK ? LOCK_UN : lock->type == F_RDLCK ? LOCK_SH : LOCK_EX;
+	return checked(flock(holder->fd, operation | (waits ? 0 : LOCK_NB)));
+}
+
+static int change_lock(struct holder *holder, const struct fuse_file_lock *lock)
+{
 	if (holder->is_shared)
 		return 0;
-	if (holder->kind != HOLDS_FLOCK)
-		return checked(fcntl(holder->fd, F_OFD_SETLK, &range));
 	/* A conversion that fails has released the old lock. */
-	ranges_clear(&holder->ranges);
-	int operation = lock->type == F_UNLCK ? LOCK_UN : lock->type == F_RDLCK ? LOCK_SH : LOCK_EX;
-	return checked(flock(holder->fd, LOCK_NB | operation));
+	if (holder->kind == HOLDS_FLOCK)
+		ranges_clear(&holder->ranges);
+	return holder_lock(holder, lock, 0);
 }
 
 int holders_set(struct node *node, const struct fuse_lk_in *in, uint32_t job)
@@ -263,7 +273,7 @@ void holders_drop_owner(struct node *node, uint64_t owner)
 {
 	struct holder *holder = find(node, HOLDS_RANGES, owner);
 	if (holder != NULL)
-		drop(node, holder);
+		holder_drop(node, holder);
 	release_unused_database(node);
 }
 
@@ -272,7 +282,7 @@ void holders_drop_handle(struct node *node, uint64_t handle)
 	LIST_EACH (link, &node->lock_holders) {
 		struct holder *holder = LIST_ITEM(link, struct holder, link);
 		if (holder->kind != HOLDS_DATABASE && holder->handle == handle)
-			drop(node, holder);
+			holder_drop(node, holder);
 	}
 	release_unused_database(node);
 }

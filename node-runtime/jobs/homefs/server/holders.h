@@ -2,6 +2,8 @@
 #ifndef HOMEFS_HOLDERS_H
 #define HOMEFS_HOLDERS_H
 
+#include <pthread.h>
+
 #include "request.h"
 
 enum holder_kind { HOLDS_RANGES, HOLDS_FLOCK, HOLDS_DATABASE };
@@ -17,12 +19,17 @@ struct holder {
 	uint8_t shares_handle;
 	/* See HOMEFS_OPEN_FILE_PROBE. */
 	uint8_t is_open_file;
+	/* It belongs to mapped-locks.c, and has neither an owner nor a handle. */
+	uint8_t is_mapped;
 	/* Another server has the descriptor too, for another copy of the job. Its locks must stay as they are. */
 	uint8_t is_shared;
 	/* Its lock on the byte of a database's shared memory file. */
 	uint32_t database_lock;
 	/* The secrets of the ticket that it has issued, and of the one with which it came. */
 	uint64_t secret, borrowed_secret;
+	/* This thread waits for its only lock while `is_queued` is set. */
+	pthread_t waiter;
+	int is_queued;
 };
 
 extern struct list all_holders;
@@ -33,6 +40,14 @@ int holders_set(struct node *node, const struct fuse_lk_in *in, uint32_t job);
 /* Adds the holder for the next new owner of the handle. It takes over `fd` unless that is -1. Returns NULL with errno.
  */
 struct holder *holders_expect(struct node *node, enum holder_kind kind, uint64_t handle, int fd);
+
+/* Adds a holder that takes over `fd`. */
+struct holder *holders_add(struct node *node, enum holder_kind kind, uint64_t owner, uint64_t handle, int fd);
+
+/* Sets or removes a lock at home, without recording its range. Returns 0 or a negative errno. */
+int holder_lock(const struct holder *holder, const struct fuse_file_lock *lock, int waits);
+
+void holder_drop(struct node *node, struct holder *holder);
 
 /* Finds a lock that conflicts with this one. Returns 0 or a negative errno. */
 int holders_test(struct node *node, const struct fuse_lk_in *in, struct fuse_file_lock *conflict);

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "handover.h"
+#include "mapped-locks.h"
 #include "volumes.h"
 
 enum { MAX_UNSAVED = 4096 };
@@ -55,6 +56,24 @@ static int describe_job(struct homefs_job *job, uint32_t caller)
 	return 0;
 }
 
+static int run_call(const struct request *request, void *argument)
+{
+	const struct fuse_ioctl_in *in = request->body;
+	struct handle *handle = handle_of(request->node, in->fh);
+	if (handle != NULL)
+		handle->has_descriptor = 1;
+	switch (in->cmd) {
+	case (uint32_t)HOMEFS_JOB:
+		return describe_job(argument, request->head->gid);
+	case (uint32_t)HOMEFS_LIST_LOCK:
+		return handover_list(request->node, in->fh, argument);
+	case (uint32_t)HOMEFS_ADOPT:
+		return handover_adopt(request->node, in->fh, argument);
+	default:
+		return mapped_locks_take(request->node, argument);
+	}
+}
+
 /* Each call answers in the struct that it has sent. */
 int jobs_call(struct request *request)
 {
@@ -66,8 +85,6 @@ int jobs_call(struct request *request)
 		return -ENOTTY;
 	*out = (struct fuse_ioctl_out){ 0 };
 	memcpy(argument, request->data, size);
-	int result = in->cmd == (uint32_t)HOMEFS_JOB         ? describe_job(argument, request->head->gid)
-	             : in->cmd == (uint32_t)HOMEFS_LIST_LOCK ? handover_list(request->node, in->fh, argument)
-	                                                     : handover_adopt(request->node, in->fh, argument);
+	int result = run_call(request, argument);
 	return result < 0 ? result : (int)(sizeof *out + size);
 }

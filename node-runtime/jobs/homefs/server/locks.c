@@ -15,6 +15,7 @@
 #include "first-lock.h"
 #include "handles.h"
 #include "holders.h"
+#include "mapped-locks.h"
 #include "native/clock.h"
 
 enum { MAX_WAITERS = 4096, MAX_DELAY_MS = 50, WAITS = NO_REPLY + 1 };
@@ -162,8 +163,10 @@ int locks_release(struct request *request)
 	struct handle *handle = handle_of(request->node, id);
 	holders_drop_handle(request->node, id);
 	retry_soon();
-	if (handle != NULL)
+	if (handle != NULL) {
+		mapped_locks_release(handle);
 		handle_close(handle);
+	}
 	request->subject = node_at(request->ticket.volume, request->head->nodeid);
 	return 0;
 }

@@ -18,6 +18,7 @@ import { mfsObstacles } from '../files/mfs-obstacles.ts';
 import { type Holder, refusals } from './refused-files.ts';
 import { guardOf } from '../guard/guard-state.ts';
 import { GUEST_HOOKS } from '../hooks.ts';
+import { mappedLockObstacles } from '../files/mapped-locks.ts';
 
 /** The tasks of a job and the environment in which they run. */
 export interface JobTasks {
@@ -47,7 +48,8 @@ export async function cantMove(guest: Guest, { isDumped = false } = {}): Promise
     isDumped,
     ...(address === undefined ? {} : { namespaceFile: names.namespace }),
   });
-  return displayable([...GUEST_HOOKS.flatMap((hook) => hook.obstacles?.(guest) ?? []), ...ofTasks]);
+  const ofHooks = GUEST_HOOKS.flatMap((hook) => hook.obstacles?.(guest) ?? []);
+  return displayable([...ofHooks, ...ofTasks, ...(await mappedLockObstacles(guest))]);
 }
 
 /** Lists what CRIU could not dump or restore. It does not stop the tasks. */

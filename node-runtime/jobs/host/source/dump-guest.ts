@@ -31,6 +31,7 @@ import type { TaskStatus } from '../../../common/model/job/task.ts';
 import type { Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import { Refusal } from '../../../common/model/obstacles/refusal.ts';
 import { cantMove } from './cant-move.ts';
+import { withSpares } from '../files/spare-files.ts';
 
 /** Space for copies of deleted open files and CRIU's metadata, on top of the guest's memory, which bounds the rest. */
 const EXTRA_IMAGE_BYTES = 256 * 2 ** 20;
@@ -61,7 +62,7 @@ export async function dumpGuest(guest: Guest, options: DumpOptions): Promise<Dum
   // The flush mostly waits for home.
   const flushing = flushGuest(guest, guest.cgroup.pids());
   const [locks, images] = await settleBoth(flushing, completeImages(guest, memoryBytes, completions));
-  const dump = { ...images, ...locks };
+  const dump = isCheckpoint ? await withSpares(guest, { ...images, ...locks }) : { ...images, ...locks };
   // A task that is frozen first would not take its pending SIGSTOP.
   await untilStopped(guest);
   // The new copy starts before this one is killed, so a stray SIGCONT must not be able to continue this one.

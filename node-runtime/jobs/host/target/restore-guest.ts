@@ -25,6 +25,7 @@ import { waitsForLock } from '../files/guest-locks.ts';
 import { GUEST_HOOKS } from '../hooks.ts';
 import { tasksOf, untilStopped } from '../tasks/guest-tasks.ts';
 import { trialPaths } from './trial-paths.ts';
+import { useSpares } from '../files/spare-files.ts';
 
 const RESTORE_TIMEOUT_MS = 120_000;
 const POLL_INTERVAL_MS = 50;
@@ -87,6 +88,7 @@ async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promis
   repairMounts(paths.images, spec);
   checkGuestImages(guest, spec);
   repairFiles(`${paths.images}/files.img`);
+  await useSpares(guest, spec, dump);
   cgroup.make(guest.limits);
   await cgroup.boosted(guest.limits, () => runCriu(guest, spec));
   // CRIU would report the PID as seen in its own PID namespace, so find PID 1 through the cgroup.

@@ -5,7 +5,6 @@ import type { Mapping } from '../../../common/model/job/mapping.ts';
 import { DescriptorSteps } from './descriptor-steps.ts';
 import type { DescriptorPlan } from './descriptors.ts';
 import { KERNEL_MAPPING } from './eligibility.ts';
-import type { FileSteps } from './file-steps.ts';
 import { exclusiveLockSteps, sharedLockSteps } from './locks.ts';
 import { OPEN, type ProcessFacts, type ProcessTree, writesThrough } from './process.ts';
 import { callsOf, littleEndian, type Step, step } from './step.ts';
@@ -28,7 +27,7 @@ export function copySteps(tree: ProcessTree, plan: DescriptorPlan): Step[] {
     ...descriptors.fill(),
     ...tree.slice(1).map(({ parent, pid }) => step(`creating process ${pid}`, 'fork', parent, pid)),
     ...tree.flatMap((process) => [
-      ...memorySteps(process, descriptors.files),
+      ...memorySteps(process, descriptors),
       ...(process === tree.at(-1) ? descriptors.files.seal(process.pid) : []),
       ...oomSteps(process),
       ...descriptors.place(process),
@@ -43,16 +42,16 @@ export function copySteps(tree: ProcessTree, plan: DescriptorPlan): Step[] {
   ];
 }
 
-function memorySteps({ pid, executable, mappings }: ProcessFacts, files: FileSteps): Step[] {
+function memorySteps({ pid, executable, mappings }: ProcessFacts, descriptors: DescriptorSteps): Step[] {
   const code = mappings.find(({ name }) => name === executable);
-  const codeSlot = code && files.slotFor(code);
+  const codeSlot = code && descriptors.files.slotFor(code);
   const program = codeSlot === undefined ? executable : `/proc/self/fd/${codeSlot}`;
   const steps = [step(`executing ${executable}`, 'exec', pid, program, spareAddress(mappings))];
   const own = mappings.filter(({ name }) => !KERNEL_MAPPING.test(name));
   const byFile = Map.groupBy(own, (one) => one.file && `${writesThrough(one)} ${one.file} ${one.name}`);
   for (const group of byFile.values()) {
     const [first] = group as [Mapping];
-    const [call, slot] = [callsOf(pid, `mapping ${first.name}`), files.slotFor(first)];
+    const [call, slot] = [callsOf(pid, `mapping ${first.name}`), descriptors.slotFor(first)];
     const isOpened = first.file !== undefined && slot === undefined;
     if (isOpened) steps.push(call('open', first.name, writesThrough(first) ? OPEN.readWrite : OPEN.read));
     for (const mapping of group) steps.push(...mappingSteps(pid, mapping, slot ?? MAPPED_FD));

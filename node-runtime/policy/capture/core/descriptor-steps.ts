@@ -1,10 +1,19 @@
 // Plans the steps that give the copies their descriptors. The first copy makes every open file description at a number
 // above all used ones, its *slot*. The other copies inherit the slots, and each finally duplicates those that it needs.
+import type { Mapping } from '../../../common/model/job/mapping.ts';
 import { SHARED_MEMORY } from './copied-files.ts';
 import type { DescriptorPlan, Origin } from './descriptors.ts';
 import { FileSteps } from './file-steps.ts';
 import { kernelObjectSteps, watchSteps } from './kernel-objects.ts';
-import { accessMode, type Descriptor, objectOf, OPEN, type ProcessFacts, type ProcessTree } from './process.ts';
+import {
+  accessMode,
+  type Descriptor,
+  objectOf,
+  OPEN,
+  type ProcessFacts,
+  type ProcessTree,
+  writesThrough,
+} from './process.ts';
 import { callsOf, littleEndian, type Step, step } from './step.ts';
 
 const F_SETFL = 4;
@@ -74,6 +83,15 @@ export class DescriptorSteps {
       call('close_range', this.#firstSlot, LAST_FD),
       ...descriptors.filter((one) => this.#origins.get(one) === 'kernel' && this.#isFirst(one)).flatMap(watchSteps),
     ];
+  }
+
+  /** The slot from which this mapping is made, or undefined if its file is opened for it. */
+  slotFor(mapping: Mapping): number | undefined {
+    const holder = [...this.#origins.keys()].find(
+      ({ mapping: locked }) =>
+        locked !== undefined && locked.file === mapping.file && writesThrough(locked) === writesThrough(mapping),
+    );
+    return holder === undefined ? this.files.slotFor(mapping) : this.#slotOf(holder);
   }
 
   #isFirst(descriptor: Descriptor): boolean {

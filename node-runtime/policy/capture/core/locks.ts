@@ -43,7 +43,9 @@ export function sharedLockSteps(pid: number, locks: readonly Lock[]): Step[] {
 export function exclusiveLockSteps([first]: ProcessTree, locks: readonly Lock[]): Step[] {
   const own = new Set(locks.flatMap(({ descriptor: { pid, fd } }) => (pid === first.pid ? fd : [])));
   const closing = [...own].map((fd) => deputyCall(first.pid, 'close', fd));
-  return [...closing, ...locks.filter(({ isWrite }) => isWrite).map(takeStep)].map(later);
+  const ofMappings = new Set(locks.flatMap(({ descriptor }) => (descriptor.mapping === undefined ? [] : descriptor)));
+  const leaving = [...ofMappings].map(({ pid, fd, target }) => callsOf(pid, `locking ${target}`)('close', fd));
+  return [...closing, ...locks.filter(({ isWrite }) => isWrite).map(takeStep), ...leaving].map(later);
 }
 
 function takeStep({ descriptor: { pid, fd, target }, kind, isWrite, start, length }: Lock): Step {

@@ -53,6 +53,8 @@ export interface Descriptor {
   readonly links: number;
   readonly uid: number;
   readonly socket?: SocketFacts;
+  /** Set if only this mapping has the open file. The copy has the descriptor until it has taken the locks. */
+  readonly mapping?: Mapping;
   /** Descriptors that share an open file description have the same number here, in all processes of a tree. */
   readonly description: number;
   /** The text of /proc/PID/fdinfo/FD. */

@@ -2,9 +2,8 @@
 import { sharedTable } from '../../../system/linux/process/borrowed-descriptors.ts';
 import { readBlockedCalls } from '../../../system/linux/process/blocked-calls.ts';
 import { readText } from '../../../system/linux/files/read-text.ts';
-import { inodeOf } from '../../../common/model/job/mapping.ts';
 import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
-import { descriptorsOf, type ProcessTree } from '../core/process.ts';
+import { type ProcessTree } from '../core/process.ts';
 import { ageMsOf, numbersIn } from './read-stat.ts';
 
 /** semop, msgsnd, msgrcv and semtimedop. */
@@ -15,25 +14,7 @@ const SYSTEM_V_OBJECTS = { sem: 'semaphore set', msg: 'message queue', shm: 'sha
 export async function findKernelTies(tree: ProcessTree): Promise<Obstacle[]> {
   const calls = (await Promise.all(tree.map(({ pid }) => readBlockedCalls(pid)))).flat();
   const isBlocked = calls.some(({ number }) => SYSTEM_V_CALLS.has(number));
-  return [
-    ...sharedTables(tree),
-    ...(hasLockWithoutDescriptor(tree) ? [obstacle('mapped-lock')] : []),
-    ...(isBlocked ? [obstacle('system-v-wait')] : systemVObjects(tree)),
-  ];
-}
-
-/**
- * A mapping keeps the lock of its open file description after the descriptor has been closed. A line of /proc/locks ends
- * with `PID DEVICE:INODE START END`, and names no process for an OFD lock.
- */
-function hasLockWithoutDescriptor(tree: ProcessTree): boolean {
-  const isMapped = (inode: string) => tree.some(({ mappings }) => mappings.some((one) => inodeOf(one) === inode));
-  return [...readText('/proc/locks').matchAll(/^\d+: (?:FLOCK|OFDLCK) .* (-?\d+) (\w+:\w+:(\d+)) /gm)].some(
-    ([, pid, file, inode = '']) =>
-      (pid === '-1' || tree.some((one) => one.pid === Number(pid))) &&
-      isMapped(inode) &&
-      !descriptorsOf(tree).some(({ info }) => info.includes(` ${file} `)),
-  );
+  return [...sharedTables(tree), ...(isBlocked ? [obstacle('system-v-wait')] : systemVObjects(tree))];
 }
 
 /** A descendant can have got a table only from its ancestors, so only the first process is compared with all others. */

@@ -6,6 +6,7 @@ import { readDescriptors } from '../../../system/linux/process/task-facts.ts';
 import { isSameInode } from '../../../common/model/job/job-spec.ts';
 import { displayable, obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import { Refusal } from '../../../common/model/obstacles/refusal.ts';
+import { linkOf } from '../../../common/model/job/mapping.ts';
 import { fieldOf } from '../core/confinement.ts';
 import type { Lock } from '../core/locks.ts';
 import { type Descriptor, objectOf, OPEN } from '../core/process.ts';
@@ -46,7 +47,9 @@ export async function rivalObstacles(search: RivalSearch): Promise<Obstacle[]> {
 export async function excludeRivals(copier: Copier, search: RivalSearch, server: number | undefined): Promise<void> {
   const files = lockedFiles(search.locks);
   if (files.length === 0) return;
-  await copier.run(files.map(({ pid, fd, target }) => step(`guarding ${target}`, 'gate', pid, fd, server ?? 0)));
+  const gate = ({ pid, fd, target, mapping }: Descriptor) =>
+    step(`guarding ${target}`, 'gate', pid, fd, server ?? 0, mapping === undefined ? `fd/${fd}` : linkOf(mapping));
+  await copier.run(files.map(gate));
   for (let round = 0, clean = 0; clean < CLEAN_ROUNDS; round++) {
     const running = (await findRivals(search)).filter(({ pid }) => !tracersOf(pid).every((one) => one === copier.pid));
     const found = round < MAX_ROUNDS ? reasonsFor(running, search) : [obstacle('busy-lock')];

@@ -1,5 +1,5 @@
 // Reads and changes how CRIU recreates deleted open files ("ghost files") during a restore.
-import { bytesField, imageMessage, varintField } from './encode.ts';
+import { bytesField, imageMessage, imageOf, varintField } from './encode.ts';
 import { imageEntries, imageHead } from './entries.ts';
 import { readFields } from './protobuf.ts';
 
@@ -13,8 +13,9 @@ const FILE_ID = 2;
 const REGULAR = 3;
 const NAME = 6;
 /** Field numbers of ghost_file_entry (ghost-file.proto), which follows the magic numbers and its length. */
-const [DEVICE, INODE] = [4, 5];
+const [UID, GID, MODE, DEVICE, INODE] = [1, 2, 3, 4, 5];
 const FIRST_ENTRY = 12;
+const MAGIC = { remaps: 0x5913_3954, ghost: 0x5258_3605 } as const;
 
 /** Returns the former paths (latin1) of the ghost files by file id, given remap-fpath.img and files.img. */
 export function ghostNames(remaps: Buffer, files: Buffer): Map<bigint, string> {
@@ -24,7 +25,7 @@ export function ghostNames(remaps: Buffer, files: Buffer): Map<bigint, string> {
 }
 
 /** Returns the paths (latin1) of all regular files by file id, given files.img. */
-function fileNames(files: Buffer): Map<bigint, string> {
+export function fileNames(files: Buffer): Map<bigint, string> {
   const names = new Map<bigint, string>();
   for (const entry of imageEntries(files)) {
     const id = fieldOf(entry, FILE_ID)?.value;
@@ -70,6 +71,23 @@ export function withMergedGhosts(remaps: Buffer, startOf: (id: bigint) => Buffer
     return withField(entry, GHOST_ID, varintField(GHOST_ID, first));
   });
   return { image: Buffer.concat([imageHead(remaps), ...entries.flatMap(imageMessage)]), unused: [...unused] };
+}
+
+/** Encodes a ghost-file-*.img. */
+export function ghostImage(
+  { uid, gid, mode }: Readonly<Record<'uid' | 'gid' | 'mode', number>>,
+  contents: Buffer,
+): Buffer {
+  const fields = [varintField(UID, BigInt(uid)), varintField(GID, BigInt(gid)), varintField(MODE, BigInt(mode))];
+  return Buffer.concat([imageOf(MAGIC.ghost, [Buffer.concat(fields)]), contents]);
+}
+
+/** Returns a copy of remap-fpath.img, which may be empty, in which these files are restored from the ghost. */
+export function withGhost(remaps: Buffer, files: readonly bigint[], ghost: bigint): Buffer {
+  const added = files.map((id) =>
+    Buffer.concat([varintField(ORIGINAL_ID, id), varintField(GHOST_ID, ghost), varintField(REMAP_TYPE, GHOST)]),
+  );
+  return imageOf(MAGIC.remaps, [...(remaps.length === 0 ? [] : imageEntries(remaps)), ...added]);
 }
 
 function fieldOf(message: Buffer, number: number) {

@@ -9,18 +9,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#include "helpers/tasks.h"
-
-enum { MAX_HOLDERS = 4096 };
-
-/* The secrets of the holders that were printed. */
-static uint64_t listed[MAX_HOLDERS];
-static unsigned listed_count;
-static uint32_t adopting_job;
+#include "home-locks.h"
 
 static int fail(const char *what)
 {
@@ -102,50 +94,6 @@ int home_files_flush_own(struct homefs_job *job)
 	return job->error == 0 ? 0 : ask("/", 0, HOMEFS_TAKE_UNSAVED, job);
 }
 
-static int is_listed(uint64_t secret, unsigned count)
-{
-	while (count > 0 && listed[count - 1] != secret)
-		count--;
-	return count > 0;
-}
-
-static void print_lock(int inside, int fd, const struct homefs_lock *from)
-{
-	static const char *const kinds[] = {
-		[HOMEFS_PROCESS] = "fcntl", [HOMEFS_OPEN_FILE] = "ofd", [HOMEFS_FLOCK] = "flock"
-	};
-	struct lock lock = { .fd = fd, .start = (long long)from->start };
-	lock.end = from->end == INT64_MAX ? -1 : (long long)from->end;
-	snprintf(lock.kind, sizeof lock.kind, "%s", kinds[from->owner % (HOMEFS_FLOCK + 1)]);
-	snprintf(lock.mode, sizeof lock.mode, "%s", from->type == F_WRLCK ? "write" : "read");
-	snprintf(lock.file, sizeof lock.file, "%x:%llx", from->ticket.port, (unsigned long long)from->ticket.secret);
-	lock_print(inside, &lock, 0);
-}
-
-/* Prints each holder once, with the first descriptor through which its owner can take the locks again. */
-static int list_descriptor(const char *pid, const char *number, int inside, int unused)
-{
-	struct flock probe = { .l_type = F_RDLCK, .l_start = HOMEFS_OPEN_FILE_PROBE, .l_len = 1 };
-	struct stat state;
-	unsigned earlier = listed_count;
-	int task = (int)strtol(pid, NULL, 10), target = (int)strtol(number, NULL, 10), fd = dup_task_fd(task, target);
-	int is_file =
-		fd >= 0 && fstat(fd, &state) == 0 && S_ISREG(state.st_mode) && fcntl(fd, F_OFD_GETLK, &probe) == 0;
-	for (uint32_t index = 0; is_file && listed_count < MAX_HOLDERS; index++) {
-		struct homefs_lock lock = { .index = index };
-		if (ioctl(fd, (int)HOMEFS_LIST_LOCK, &lock) < 0)
-			break;
-		if ((lock.owner == HOMEFS_PROCESS && lock.pid != (uint32_t)task) ||
-		    is_listed(lock.ticket.secret, earlier))
-			continue;
-		if (!is_listed(lock.ticket.secret, listed_count))
-			listed[listed_count++] = lock.ticket.secret;
-		print_lock(inside, target, &lock);
-	}
-	close(fd);
-	return unused;
-}
-
 int home_files_settle(char **args)
 {
 	char root[PATH_MAX];
@@ -157,11 +105,11 @@ int home_files_settle(char **args)
 		return printf("unsaved %u\n", job.error) < 0;
 	if (args[2] == NULL || job.lock_holders == 0)
 		return 0;
-	for (char **pid = args + 2; *pid != NULL; pid++)
-		each_descriptor(*pid, list_descriptor, 0);
-	if (listed_count == job.lock_holders)
+	if (home_locks_list(job.id, args + 2, job.lock_holders) == job.lock_holders)
 		return 0;
-	fputs("it has a database open in WAL mode, or holds a lock on a file for which it has no descriptor\n", stderr);
+	fputs("it has a database open in WAL mode, or holds a lock on a file for which it has no descriptor or "
+	      "mapping\n",
+	      stderr);
 	return 1;
 }
 
@@ -173,21 +121,7 @@ int home_files_own(char **args)
 	return ask(root, id_of(args[0]), HOMEFS_OWN_LOCKS, &job) < 0 ? fail("its home does not serve its files") : 0;
 }
 
-static long announce_lock(pid_t pid, const struct lock *lock)
-{
-	struct homefs_adoption adoption = { .job = adopting_job, .is_flock = strcmp(lock->kind, "flock") == 0 };
-	char *rest;
-	adoption.ticket.port = (uint32_t)strtoul(lock->file, &rest, 16);
-	adoption.ticket.secret = *rest == ':' ? strtoull(rest + 1, NULL, 16) : 0;
-	int fd = dup_task_fd(pid, lock->fd);
-	long result = fd < 0 || ioctl(fd, (int)HOMEFS_ADOPT, &adoption) < 0 ? -errno : 0;
-	close(fd);
-	/* A checkpoint's locks have no ticket, and any file system can take them. */
-	return result == -ENOTTY && adoption.ticket.port == 0 ? 0 : result;
-}
-
 int home_files_adopt(char **args)
 {
-	adopting_job = id_of(args[0]);
-	return locks_take(args + 1, announce_lock);
+	return home_locks_adopt(id_of(args[0]), args + 1);
 }

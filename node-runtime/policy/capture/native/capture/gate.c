@@ -57,23 +57,25 @@ static void open_gates(void)
 	must(-pthread_create(&thread, NULL, admit_helpers, NULL), "pthread_create");
 }
 
-static void mark(int gate, pid_t pid, int fd)
+static void mark(int gate, pid_t pid, const char *link)
 {
-	char link[48];
-	snprintf(link, sizeof link, "/proc/%d/fd/%d", (int)pid, fd);
-	if (fanotify_mark(gate, FAN_MARK_ADD, FAN_OPEN_PERM, AT_FDCWD, link) < 0)
+	char path[80];
+	snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, link);
+	if (fanotify_mark(gate, FAN_MARK_ADD, FAN_OPEN_PERM, AT_FDCWD, path) < 0)
 		fail("fanotify_mark", errno);
 }
 
-void gate_close(struct process *process, int fd, pid_t server)
+void gate_close(struct process *process, int fd, pid_t server, const char *link)
 {
+	char descriptor[16];
+	snprintf(descriptor, sizeof descriptor, "fd/%d", fd);
 	if (at_home < 0) {
 		file_server = server;
 		open_gates();
 	}
-	mark(at_home, process->pid, fd);
+	mark(at_home, process->pid, link);
 	if (server != 0)
-		mark(on_homefs, process->copies[0].tid, fd);
+		mark(on_homefs, process->copies[0].tid, descriptor);
 }
 
 void gate_pause(pid_t pid, uint64_t start)

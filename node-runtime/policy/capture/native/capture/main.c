@@ -7,7 +7,7 @@
  * - attach HOSTPID START UID: takes the job's placeholder as the copy of the first process.
  * - call PID NUMBER ARGUMENT…: makes the copy execute a system call. Bytes are passed by their address.
  * - fork PID CHILD, exec PID =PATH SPARE, pages PID START END ANONYMOUS, state PID HANDLED, fill PID =SOURCE DEVICE INODE
- *   TO, timer PID ID CLOCK NOTIFY SIGNAL TID VALUE, gate PID FD SERVER, pause HOSTPID START, and pipe, queue, socket and
+ *   TO, timer PID ID CLOCK NOTIFY SIGNAL TID VALUE, gate PID FD SERVER =LINK, pause HOSTPID START, and pipe, queue, socket and
  *   timerfd with PID FROM TO: see process.h.
  * - later COMMAND: executes the command during the hand-over, when the originals are gone and no copy runs yet.
  * - deputy PID NUMBER ARGUMENT…: like `call` in the deputy, but a failure is ignored. It is only for `later`.
@@ -153,7 +153,7 @@ static void run_on_process(const char *command, struct process *process, const s
 	else if (strcmp(command, "timer") == 0)
 		timers_copy(process, &timer);
 	else if (strcmp(command, "gate") == 0)
-		gate_close(process, from, (pid_t)words[1].number);
+		gate_close(process, from, (pid_t)words[1].number, string_of(&words[2]));
 	else if (strcmp(command, "state") == 0)
 		state_copy(process, words[0].number);
 	else

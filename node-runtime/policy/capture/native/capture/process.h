@@ -66,8 +66,11 @@ void timers_copy(struct process *process, const struct timer *timer);
 /* timers.c: sets the timerfd `to` of the first copy like the original's `from`. */
 void timers_copy_descriptor(struct process *process, int from, int to);
 
-/* gate.c: makes other processes wait when they open this descriptor's file. `server` is the copy's file server, or 0. */
-void gate_close(struct process *process, int fd, pid_t server);
+/*
+ * gate.c: makes other processes wait when they open the file of the copy's descriptor, which the original has at `link`
+ * in its /proc directory. `server` is the copy's file server, or 0.
+ */
+void gate_close(struct process *process, int fd, pid_t server, const char *link);
 
 /* gate.c: stops the threads of another process, as far as they can be stopped now. */
 void gate_pause(pid_t pid, uint64_t start);

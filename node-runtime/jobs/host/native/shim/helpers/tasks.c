@@ -48,6 +48,9 @@ int lock_parse(const char *line, struct lock *lock)
 
 int lock_read(const char *line, int *inside, struct lock *lock)
 {
+	static const char key[] = "\"mapping\":";
+	const char *mapping = strstr(line, key);
+	lock->mapping = mapping == NULL ? 0 : strtoull(mapping + strlen(key), NULL, 10);
 	*lock->file = 0;
 	int n = sscanf(line, "{\"inside\":%d,\"fd\":%d,\"kind\":\"%7[a-z]\",\"mode\":\"%7[a-z]\",\"start\":%lld,\"end\":%lld,\"file\":\"%63[0-9a-f:]", inside,
 	               &lock->fd, lock->kind, lock->mode, &lock->start, &lock->end, lock->file);
@@ -80,6 +83,8 @@ int lock_print(int inside, const struct lock *lock, long result)
 	printf(FORMAT, inside, lock->fd, lock->kind, lock->mode, lock->start, lock->end);
 	if (*lock->file != 0)
 		printf(",\"file\":\"%s\"", lock->file);
+	if (lock->mapping != 0)
+		printf(",\"mapping\":%llu", lock->mapping);
 	printf(result == 0 ? "}\n" : ",\"error\":\"%s\"}\n", strerror((int)-result));
 	return result != 0;
 }
@@ -135,7 +140,7 @@ int locks_take(char **pids, long (*before)(pid_t pid, const struct lock *lock))
 		while (*pid != NULL && pid_inside(*pid) != inside)
 			pid++;
 		long result = *pid == NULL ? -ESRCH : before == NULL ? 0 : before(atoi(*pid), &lock);
-		if (result == 0)
+		if (result == 0 && lock.mapping == 0)
 			result = change(atoi(*pid), &lock, 1);
 		if (result != 0)
 			failed |= lock_print(inside, &lock, result);

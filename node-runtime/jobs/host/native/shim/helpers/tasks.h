@@ -13,6 +13,7 @@ struct lock {
 	char mode[8]; /* read, write */
 	long long start, end; /* inclusive; an end of -1 is the end of the file */
 	char file[64]; /* device and inode, or the ticket of a lock at home */
+	unsigned long long mapping; /* the address of a mapping that holds it in place of `fd`, or 0 */
 };
 
 /* Parses one line of fdinfo. Returns 1 for a lock, and 0 for anything else. */
@@ -26,7 +27,7 @@ int locks_list(char **pids, int unlock);
 
 /*
  * Retakes the locks listed on stdin for these tasks, and prints those that it could not get. `before`, unless it is
- * NULL, precedes each lock and returns 0 or -errno.
+ * NULL, precedes each lock and returns 0 or -errno. It takes the lock of a mapping itself.
  */
 int locks_take(char **pids, long (*before)(pid_t pid, const struct lock *lock));
 

@@ -1,0 +1,111 @@
+/* The locks that a restored job holds only through its mappings. No call can change them, so they need no owner. */
+#define _GNU_SOURCE
+#include "mapped-locks.h"
+
+#include <errno.h>
+#include <fcntl.h>
+
+#include "handover.h"
+#include "holders.h"
+#include "ranges.h"
+
+enum { MAX_QUEUED = 256 };
+
+static int is_of_mappings(const struct holder *holder, uint32_t job)
+{
+	return holder->is_mapped && holder->job == job;
+}
+
+/* Returns whether the job has any. */
+static int mark_mappings(const struct node *node, uint32_t job)
+{
+	int has_any = 0;
+	for (struct handle *each = NULL; (each = handles_next(node, each)) != NULL;)
+		if (each->job == job && !each->has_descriptor)
+			has_any = each->keeps_locks = 1;
+	return has_any;
+}
+
+static int has_range(const struct holder *holder, const struct fuse_file_lock *lock)
+{
+	LIST_EACH (link, &holder->ranges) {
+		const struct fuse_file_lock *held = &LIST_ITEM(link, struct range, link)->lock;
+		if (held->type == lock->type && held->start == lock->start && held->end == lock->end)
+			return 1;
+	}
+	return 0;
+}
+
+static void *wait_for_lock(void *argument)
+{
+	const struct holder *holder = argument;
+	/* flock(2) is no cancellation point, and this thread owns nothing. */
+	pthread_setcanceltype(PTHREAD_CANCEL_ASYNCHRONOUS, NULL);
+	while (holder_lock(holder, &LIST_ITEM(holder->ranges.next, struct range, link)->lock, 1) == -EINTR)
+		continue;
+	return NULL;
+}
+
+/* Polling would leave the lock free for milliseconds. */
+static int queue(struct holder *holder)
+{
+	unsigned count = 0;
+	LIST_EACH (link, &all_holders)
+		count += LIST_ITEM(link, struct holder, by_server)->is_queued != 0;
+	holder->is_queued = count < MAX_QUEUED && pthread_create(&holder->waiter, NULL, wait_for_lock, holder) == 0;
+	return holder->is_queued ? 0 : -ENOLCK;
+}
+
+static int add(struct node *node, enum holder_kind kind, const struct homefs_mapped_lock *wanted,
+               const struct fuse_file_lock *lock)
+{
+	const struct homefs_ticket *ticket = &wanted->adoption.ticket;
+	int fd = -1, error = ticket->port == 0 ? 0 : handover_borrow(node, ticket, &fd), is_borrowed = fd >= 0;
+	if (error != 0)
+		return -error;
+	int access = kind == HOLDS_RANGES && lock->type == F_WRLCK ? O_RDWR : O_RDONLY;
+	if (!is_borrowed && (fd = reopen_node(node, access)) < 0)
+		return -errno;
+	struct holder *holder = holders_add(node, kind, 0, MAX_HANDLES, fd);
+	holder->job = wanted->adoption.job;
+	holder->is_mapped = holder->is_open_file = 1;
+	holder->is_shared = (uint8_t)is_borrowed;
+	ranges_set(&holder->ranges, *lock);
+	int result = is_borrowed ? 0 : holder_lock(holder, lock, 0);
+	if (result == -EAGAIN && wanted->is_queued)
+		result = queue(holder);
+	if (result < 0)
+		holder_drop(node, holder);
+	return result;
+}
+
+int mapped_locks_take(struct node *node, const struct homefs_mapped_lock *wanted)
+{
+	struct fuse_file_lock lock = { .start = wanted->start, .end = wanted->end, .type = wanted->type };
+	enum holder_kind kind = wanted->adoption.is_flock ? HOLDS_FLOCK : HOLDS_RANGES;
+	if ((lock.type != F_RDLCK && lock.type != F_WRLCK) || lock.start > lock.end || lock.end > INT64_MAX)
+		return -EINVAL;
+	if (!ranges_have_room() || !mark_mappings(node, wanted->adoption.job))
+		return -ENOLCK;
+	LIST_EACH (link, &node->lock_holders) {
+		const struct holder *holder = LIST_ITEM(link, struct holder, link);
+		if (is_of_mappings(holder, wanted->adoption.job) && holder->kind == kind && has_range(holder, &lock))
+			return 0;
+	}
+	return add(node, kind, wanted, &lock);
+}
+
+void mapped_locks_release(struct handle *handle)
+{
+	if (!handle->keeps_locks)
+		return;
+	handle->keeps_locks = 0;
+	for (struct handle *each = NULL; (each = handles_next(handle->node, each)) != NULL;)
+		if (each->keeps_locks && each->job == handle->job)
+			return;
+	LIST_EACH (link, &handle->node->lock_holders) {
+		struct holder *holder = LIST_ITEM(link, struct holder, link);
+		if (is_of_mappings(holder, handle->job))
+			holder_drop(handle->node, holder);
+	}
+}
