@@ -89,7 +89,7 @@ export const CAPTURE_KINDS = {
   'other-descriptor': { text: 'descriptor {fd} ({name})' },
 
   'socket-unconnected': {
-    text: 'descriptor {fd} is a socket that listens, is unconnected or carries datagrams',
+    text: 'descriptor {fd} is a socket that listens, is bound without a connection, or carries datagrams',
     remedy: USE_RUN,
   },
   'socket-loop': {

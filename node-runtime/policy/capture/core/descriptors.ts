@@ -7,7 +7,7 @@ import { type PlacedFile, placeFiles } from './file-steps.ts';
 import { kernelObjectObstacle } from './kernel-objects.ts';
 import { isLease, type Lock, locksOf } from './locks.ts';
 import { accessMode, type Descriptor, descriptorsOf, objectOf, OPEN, type ProcessTree } from './process.ts';
-import { peerOf, socketFate } from './sockets.ts';
+import { addressesOf, peerOf, socketFate } from './sockets.ts';
 import {
   copiedFileOf,
   deviceObstacle,
@@ -199,7 +199,7 @@ function lockObstacle(
 function originOf(descriptor: Descriptor, around: Surroundings): Origin {
   const { kind } = descriptor;
   if (kind === 'pipe') return 'pipe';
-  if (kind === 'socket') return 'pair';
+  if (kind === 'socket') return addressesOf(descriptor) === undefined ? 'kernel' : 'pair';
   if (kind === 'other') return 'kernel';
   return isCopied(descriptor, around) ? 'copy' : 'path';
 }
@@ -235,7 +235,7 @@ function reasonOf(descriptor: Descriptor, tree: ProcessTree, around: Surrounding
 /** The deputy can forward only the connections of the first process, and only as many as a job has descriptors. */
 function socketObstacle(descriptor: Descriptor, tree: ProcessTree, around: Surroundings): Obstacle | undefined {
   const fate = socketFate(descriptor, tree, around);
-  if (fate !== 'connection') return fate === 'pair' ? undefined : fate;
+  if (fate !== 'connection') return typeof fate === 'string' ? undefined : fate;
   return descriptor.pid === tree[0].pid
     ? obstacle('many-descriptors', { number: MAX_EXTRAS })
     : obstacle('socket-of-child', { fd: descriptor.fd });

@@ -1,4 +1,4 @@
-// The descriptors without a file that a copy can make anew: eventfd, signalfd, timerfd and epoll.
+// The descriptors without a file that a copy can make anew: eventfd, signalfd, timerfd, epoll and unused sockets.
 import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import { fieldOf, maskOf } from './confinement.ts';
 import { type Descriptor, OPEN, type ProcessTree } from './process.ts';
@@ -51,9 +51,13 @@ function epollEntries({ info }: Descriptor): EpollEntry[] {
 
 /** The steps in which the copy of `pid` creates the object, which gets the descriptor `fd`. */
 export function kernelObjectSteps(pid: number, descriptor: Descriptor, fd: number): Step[] {
-  const { target, flags, info } = descriptor;
+  const { target, flags, info, socket } = descriptor;
   const what = `recreating ${target}`;
   const [call, nonBlocking] = [callsOf(pid, what), flags & OPEN.nonBlocking];
+  if (socket !== undefined && 'unused' in socket) {
+    const [domain, type] = socket.unused;
+    return [call('socket', domain, type | nonBlocking, 0), step(what, 'socket', descriptor.pid, descriptor.fd, fd)];
+  }
   if (target === 'anon_inode:[eventpoll]') return [call('epoll_create1', 0)];
   if (target === 'anon_inode:[signalfd]')
     return [call('signalfd4', -1, littleEndian(8, maskOf(info, 'sigmask')), 8, nonBlocking)];

@@ -24,8 +24,11 @@ type DescriptorKind =
   | 'unexported'
   | 'other';
 
-/** A socket that can be carried has `addresses`, as in a job's specification. */
-export type SocketFacts = { readonly obstacle: Obstacle } | { readonly addresses: string; readonly isNamed: boolean };
+/** A connection has `addresses`, as in a job's specification. An `unused` socket is neither bound nor connected. */
+export type SocketFacts =
+  | { readonly obstacle: Obstacle }
+  | { readonly addresses: string; readonly isNamed: boolean }
+  | { readonly unused: readonly [domain: number, type: number] };
 
 /** One entry of /proc/PID/timers. */
 export interface PosixTimer {

@@ -4,8 +4,8 @@ import { NAMING_CALLS, PASSING_CALLS } from '../../../common/guesses/program-tex
 import { type Descriptor, descriptorsOf, OPEN, type ProcessTree } from './process.ts';
 import type { Surroundings } from './surroundings.ts';
 
-/** A `pair` is created anew, because the tree has all of it. A `connection` stays with the deputy, which forwards it. */
-export type SocketFate = 'pair' | 'connection' | Obstacle;
+/** A `pair` and an `unused` socket are created anew. A `connection` stays with the deputy, which forwards it. */
+export type SocketFate = 'pair' | 'unused' | 'connection' | Obstacle;
 
 export function socketFate(descriptor: Descriptor, tree: ProcessTree, around: Surroundings): SocketFate {
   const { fd, target, flags, socket = { obstacle: obstacle('socket-unknown', { fd }) } } = descriptor;
@@ -13,6 +13,7 @@ export function socketFate(descriptor: Descriptor, tree: ProcessTree, around: Su
   if ('obstacle' in socket) return socket.obstacle;
   if ((flags & OPEN.async) !== 0) return obstacle('signal-driven', { fd });
   if (outsider !== undefined) return obstacle('socket-shared', { fd, pid: outsider.pid });
+  if ('unused' in socket) return 'unused';
   if (socket.addresses !== 'unix')
     return hasOtherEnd(socket.addresses, tree) ? obstacle('socket-loop', { fd }) : 'connection';
   // Until the peers have been read, any unnamed socket may be part of a pair.

@@ -27,6 +27,7 @@ const SYSTEM_CALLS = {
   mmap: 9,
   madvise: 28,
   dup2: 33,
+  socket: 41,
   socketpair: 53,
   fcntl: 72,
   flock: 73,

@@ -3,7 +3,14 @@ import { dlopen } from 'node:ffi';
 import path from 'node:path';
 import { listUnixSockets } from '../../../jobs/host/linux/unix-peers.ts';
 import { type Held, withDuplicate } from '../../../system/linux/process/borrowed-descriptors.ts';
-import { AF_UNIX, SO, SOCK_STREAM, socketOption, SOL_SOCKET } from '../../../system/linux/net/socket-option.ts';
+import {
+  AF_UNIX,
+  optionMemoryOf,
+  SO,
+  SOCK_STREAM,
+  socketOption,
+  SOL_SOCKET,
+} from '../../../system/linux/net/socket-option.ts';
 import { linkOf } from '../../../common/model/job/mapping.ts';
 import { obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import { ANY_CALL, C_LIBRARY } from '../../../common/guesses/program-text.ts';
@@ -14,7 +21,8 @@ import type { Surroundings } from '../core/surroundings.ts';
 import { readImports } from './read-imports.ts';
 
 const [AF_INET, AF_INET6] = [2, 10];
-const IPPROTO_TCP = 6;
+const [IPPROTO_TCP, IPPROTO_UDP] = [6, 17];
+const SOCK_RAW = 3;
 const TCP_ULP = 31;
 const ADDRESS_BYTES = 128;
 /** An unnamed Unix socket's address has only the family. */
@@ -38,6 +46,8 @@ function describe(fd: number, own: { readonly fd: number }): SocketFacts {
   const option = (level: number, name: number) => socketOption(fd, level, name);
   const local = filled((address, length) => libc.getsockname(fd, address, length));
   const remote = filled((address, length) => libc.getpeername(fd, address, length));
+  if (local !== undefined && remote === undefined && isUnbound(fd, local))
+    return { unused: [option(SOL_SOCKET, SO.domain), option(SOL_SOCKET, SO.type)] };
   if (local === undefined || remote === undefined || option(SOL_SOCKET, SO.type) !== SOCK_STREAM)
     return { obstacle: obstacle('socket-unconnected', own) };
   if (option(SOL_SOCKET, SO.domain) === AF_UNIX) {
@@ -49,6 +59,19 @@ function describe(fd: number, own: { readonly fd: number }): SocketFacts {
   const [from, to] = [addressText(local), addressText(remote)];
   if (from === undefined || to === undefined) return { obstacle: obstacle('socket-ipv6', own) };
   return { addresses: `${from} ${to}`, isNamed: true };
+}
+
+/** Whether this is a Unix, TCP or UDP socket without an address, a device, a filter or a multicast group. */
+function isUnbound(fd: number, local: Buffer): boolean {
+  const option = (name: number) => socketOption(fd, SOL_SOCKET, name);
+  if (option(SO.device) !== 0 || optionMemoryOf(fd) !== 0) return false;
+  if (option(SO.domain) === AF_UNIX) return local.length === UNNAMED_BYTES;
+  return (
+    [AF_INET, AF_INET6].includes(option(SO.domain)) &&
+    [IPPROTO_TCP, IPPROTO_UDP].includes(option(SO.protocol)) &&
+    option(SO.type) !== SOCK_RAW &&
+    local.subarray(UNNAMED_BYTES).every((byte) => byte === 0)
+  );
 }
 
 /** Returns the address that a call has stored, or undefined if it has failed or stored none. */

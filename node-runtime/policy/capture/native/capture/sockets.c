@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <netinet/udp.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,6 +25,34 @@ static const struct option {
 	{ IPPROTO_IP, IP_TTL },       { SOL_SOCKET, SO_PRIORITY },       { IPPROTO_TCP, TCP_NODELAY },
 	{ IPPROTO_TCP, TCP_CORK },    { IPPROTO_TCP, TCP_KEEPIDLE },     { IPPROTO_TCP, TCP_KEEPINTVL },
 	{ IPPROTO_TCP, TCP_KEEPCNT }, { IPPROTO_TCP, TCP_USER_TIMEOUT }, { IPPROTO_TCP, TCP_NOTSENT_LOWAT },
+};
+
+/* These matter only for a socket that has no peer yet. */
+static const struct option EARLY_OPTIONS[] = {
+	{ SOL_SOCKET, SO_BROADCAST },
+	{ SOL_SOCKET, SO_DONTROUTE },
+	{ SOL_SOCKET, SO_PASSCRED },
+	{ SOL_SOCKET, SO_TIMESTAMP },
+	{ SOL_SOCKET, SO_TIMESTAMPNS },
+	{ IPPROTO_IP, IP_PKTINFO },
+	{ IPPROTO_IP, IP_RECVERR },
+	{ IPPROTO_IP, IP_RECVTOS },
+	{ IPPROTO_IP, IP_RECVTTL },
+	{ IPPROTO_IP, IP_FREEBIND },
+	{ IPPROTO_IP, IP_MTU_DISCOVER },
+	{ IPPROTO_IP, IP_MULTICAST_TTL },
+	{ IPPROTO_IP, IP_MULTICAST_LOOP },
+	{ IPPROTO_IPV6, IPV6_V6ONLY },
+	{ IPPROTO_IPV6, IPV6_RECVPKTINFO },
+	{ IPPROTO_IPV6, IPV6_RECVERR },
+	{ IPPROTO_IPV6, IPV6_TCLASS },
+	{ IPPROTO_IPV6, IPV6_UNICAST_HOPS },
+	{ IPPROTO_IPV6, IPV6_MULTICAST_HOPS },
+	{ IPPROTO_IPV6, IPV6_MULTICAST_LOOP },
+	{ IPPROTO_TCP, TCP_DEFER_ACCEPT },
+	{ IPPROTO_UDP, UDP_CORK },
+	{ IPPROTO_UDP, UDP_SEGMENT },
+	{ IPPROTO_UDP, UDP_GRO },
 };
 
 static int number_of(int fd, int name)
@@ -72,6 +101,12 @@ static void copy_option(int source, int target, struct option option)
 		fail("setting a socket's option", errno);
 }
 
+static int is_connected(int fd)
+{
+	struct sockaddr peer;
+	return getpeername(fd, &peer, &(socklen_t){ sizeof peer }) == 0;
+}
+
 void sockets_copy_state(struct process *process, int from, int to)
 {
 	int source = original_descriptor(process, from), target = copy_descriptor(to);
@@ -85,8 +120,11 @@ void sockets_copy_state(struct process *process, int from, int to)
 		set_buffer(target, SO_SNDBUFFORCE, number_of(source, SO_SNDBUF));
 	if (locks & RECEIVE_LOCK)
 		set_buffer(target, SO_RCVBUFFORCE, number_of(source, SO_RCVBUF));
+	int has_peer = is_connected(source) || is_connected(target);
+	for (size_t i = 0; !has_peer && i < sizeof EARLY_OPTIONS / sizeof EARLY_OPTIONS[0]; i++)
+		copy_option(source, target, EARLY_OPTIONS[i]);
 	/* An empty write sends nothing, and fails only if this direction has been shut down. */
-	if (send(source, "", 0, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 && errno == EPIPE)
+	if (has_peer && send(source, "", 0, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 && errno == EPIPE)
 		shutdown(target, SHUT_WR);
 	close(source);
 	close(target);
