@@ -52,6 +52,7 @@ export function startHost(services: AsyncDisposableStack, deps: JobsDeps, connec
         silentMs(home) > AWAY_MS && !deps.members().some((one) => one.overlay === home && isLiving(one)),
       cpuFlags: deps.members().find((member) => member.self)?.cpuFlags ?? [],
       criu: () => deps.migration.program,
+      criuVersion: () => deps.migration.status.criu || undefined,
       guestCpuPercent: () => guestCpuPercent(deps),
       log: deps.log.child({ service: 'guests' }),
     }),

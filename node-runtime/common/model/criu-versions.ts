@@ -20,6 +20,8 @@ const KERNEL_NEEDS = [
 /** AMX state makes the XSAVE area larger than the 4096 bytes that older versions reserve. */
 const CRIU_FOR_AMX = '3.19';
 
+export const CRIU_FOR_PIDFDS = '4.1';
+
 /** Compares the first three numbers of two versions. Anything after them, such as `-2` or `-rc1`, is ignored. */
 export function isAtLeast(version: string, minimum: string): boolean {
   const parse = (text: string) => /^(?:\d+:)?(\d+)\.(\d+)(?:\.(\d+))?/.exec(text) ?? [];

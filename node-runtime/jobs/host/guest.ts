@@ -38,6 +38,7 @@ export interface HostContext {
   readonly clients: FileClients;
   /** Returns the CRIU binary to run. */
   criu(): string;
+  criuVersion(): string | undefined;
   readonly clock: Clock;
   readonly log: Log;
   /** Called when a guest has migrated to or from this member. */

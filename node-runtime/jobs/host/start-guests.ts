@@ -38,6 +38,7 @@ export interface GuestsOptions {
   readonly cpuFlags: readonly string[];
   /** Returns the CRIU binary to run. The default is `criu` in PATH. */
   readonly criu?: () => string;
+  readonly criuVersion?: () => string | undefined;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -64,6 +65,7 @@ export function startGuests(
       gate,
       clients,
       criu: options.criu ?? (() => 'criu'),
+      criuVersion: () => options.criuVersion?.(),
       clock,
       log,
       guestCpuPercent: () => options.guestCpuPercent?.(),

@@ -191,11 +191,18 @@ const OTHERS: readonly MigrationRow[] = [
     test: `${REASON_TEST} an io_uring`,
   },
   {
-    what: 'a Go program while its child runs',
-    obstacle: 'pidfd',
+    what: 'a Go program while its child runs, with `--suite bookworm`',
+    obstacle: 'old-criu-pidfd',
     how: '',
     openMosix: '',
-    test: `${REASON_TEST} a pidfd`,
+    test: `${REASON_TEST} a pidfd under an old CRIU`,
+  },
+  {
+    what: 'an unusual pidfd',
+    obstacle: 'foreign-pidfd',
+    how: '',
+    openMosix: '',
+    test: `${REASON_TEST} a pidfd of an outside process`,
   },
   {
     what: 'performance counters, BPF, virtual machines',

@@ -50,7 +50,6 @@ const HELD: Readonly<Record<string, readonly [words: string[], reason: string]>>
   'an io_uring': [['ring'], 'io_uring'],
   'a performance counter': [['perf'], 'perf_event'],
   'a userfaultfd': [['faults'], 'userfaultfd'],
-  'a pidfd': [['process'], 'it watches another process through a pidfd'],
   'huge pages': [['huge'], 'huge pages'],
   'a POSIX message queue': [['queue', '/plumpos-test'], 'POSIX mqueue /plumpos-test'],
   'an MPTCP socket': [['multipath'], 'MPTCP socket'],
@@ -65,6 +64,22 @@ for (const [name, [argv, reason]] of Object.entries(HELD))
     for (const isDumped of [false, true])
       t.deepEqual(await reasonsOf(held.pid, { isDumped }), [`${reason} (holders, pid ${held.pid})`]);
   });
+
+test('the cantmove reason for a program with a pidfd under an old CRIU', async (t) => {
+  using held = await holding(['process']);
+  t.deepEqual(await reasonsOf(held.pid, { criu: '4.1.1' }), []);
+  t.regex((await reasonsOf(held.pid, { criu: '3.17.1' })).join(), /pidfd, which needs CRIU 4.1 or later/);
+});
+
+test('the cantmove reason for a program with a pidfd of an outside process', async (t) => {
+  const program = `import ctypes, os
+ctypes.CDLL(None).unshare(0x20000000); end, _ = os.pipe(); child = os.fork()
+if child: os.pidfd_open(child); print('ready', os.getpid(), flush=True)
+else: os.close(_)
+os.read(end, 1)`;
+  using held = await holding(['/usr/bin/python3', '-c', program]);
+  t.regex((await reasonsOf(held.pid)).join(), /^it has a pidfd of a single thread, or of a process outside the job/);
+});
 
 test('the cantmove reason for a program with a two-way pipe', async (t) => {
   using held = await holding(['/bin/bash', '-c', 'exec 7<> <(:); wait; echo ready $$; read -u 7']);

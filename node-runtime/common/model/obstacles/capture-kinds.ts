@@ -84,6 +84,7 @@ export const CAPTURE_KINDS = {
   'old-eventfd': { text: 'eventfd, whose mode Linux shows only from 6.5 on', remedy: USE_RUN },
   'alarm-timer': { text: 'descriptor {fd} is a timer on an alarm clock' },
   'stale-epoll': { text: 'descriptor {fd} (epoll) watches a closed descriptor', remedy: USE_RUN },
+  pidfd: { text: 'it watches another process through a pidfd', passes: 'often', remedy: USE_RUN },
   inotify: { text: 'it watches files with inotify', remedy: USE_RUN },
   'io-uring': { text: 'it uses io_uring', remedy: USE_RUN },
   'other-descriptor': { text: 'descriptor {fd} ({name})' },

@@ -27,8 +27,9 @@ export const JOB_KINDS = {
   'huge-pages': { text: 'huge pages', remedy: "turn off the program's use of MAP_HUGETLB" },
   'secret-memory': { text: 'secret memory (memfd_secret)', remedy: START_THERE },
   'message-queue': { text: 'POSIX mqueue {name}', remedy: START_THERE },
-  pidfd: {
-    text: 'it watches another process through a pidfd',
+  'foreign-pidfd': { text: 'it has a pidfd of a single thread, or of a process outside the job', remedy: AFTER_CLOSE },
+  'old-criu-pidfd': {
+    text: 'it watches another process through a pidfd, which needs CRIU 4.1 or later',
     passes: 'often',
     remedy: 'try again when it runs no other program',
   },

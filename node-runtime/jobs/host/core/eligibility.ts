@@ -34,7 +34,7 @@ export interface TaskTraits {
 /** The contents of a job's private /dev. */
 const PRIVATE_DEVICES = /^\/dev\/(null|zero|full|random|urandom|tty|ptmx|pts\/\w+|(shm|scratch)(\/.*)?|\.plumpos\/.*)$/;
 /** The kinds of anonymous inode that CRIU supports. */
-const SUPPORTED_INODE_KINDS = new Set(['eventfd', 'eventpoll', 'inotify', 'signalfd', 'timerfd']);
+const SUPPORTED_INODE_KINDS = new Set(['eventfd', 'eventpoll', 'inotify', 'pidfd', 'signalfd', 'timerfd']);
 const SUPPORTED_SOCKETS = new Set(
   'TCP TCPv6 UDP UDPv6 UDP-Lite UDPLITEv6 RAW RAWv6 UNIX UNIX-STREAM NETLINK PACKET'.split(' '),
 );
@@ -89,8 +89,7 @@ function resourceObstacle({ target, modes, protocol, elsewhere, peer }: Resource
 }
 
 function kindObstacle(kind: string): Obstacle[] {
-  if (SUPPORTED_INODE_KINDS.has(kind)) return [];
-  return [kind === 'pidfd' ? obstacle('pidfd') : obstacle('kernel-object', { name: kind })];
+  return SUPPORTED_INODE_KINDS.has(kind) ? [] : [obstacle('kernel-object', { name: kind })];
 }
 
 function withoutDeletedSuffix(path: string): string {

@@ -19,6 +19,7 @@ import { type Holder, refusals } from './refused-files.ts';
 import { guardOf } from '../guard/guard-state.ts';
 import { GUEST_HOOKS } from '../hooks.ts';
 import { mappedLockObstacles } from '../files/mapped-locks.ts';
+import { pidfdObstacles } from './pidfd-obstacles.ts';
 
 /** The tasks of a job and the environment in which they run. */
 export interface JobTasks {
@@ -29,6 +30,8 @@ export interface JobTasks {
   readonly namespaceFile?: string;
   /** The shim executable to use instead of the installed one. */
   readonly shim?: string;
+  /** The version of the CRIU that would dump them. */
+  readonly criu?: string | undefined;
   /** The PID of the job's guard, which steps aside for CRIU. */
   readonly guard?: number | undefined;
   /**
@@ -45,6 +48,7 @@ export async function cantMove(guest: Guest, { isDumped = false } = {}): Promise
     pids: guest.cgroup.pids(),
     user: spec.user,
     guard: guardOf(guest)?.pid,
+    criu: guest.context.criuVersion(),
     isDumped,
     ...(address === undefined ? {} : { namespaceFile: names.namespace }),
   });
@@ -66,7 +70,13 @@ export async function findMigrationObstacles(tasks: JobTasks): Promise<Obstacle[
   const refused = await refusals(running, tasks);
   const traits = await mapTasks(holders, async ({ task, pid, resources }) => {
     const calls = tasks.isDumped === true ? [] : await findBatchCalls(pid);
-    const others = [...mfsObstacles({ pid, resources }), ...(await findWalks(pid)), ...calls];
+    const holder = { pid, resources };
+    const others = [
+      ...mfsObstacles(holder),
+      ...pidfdObstacles(holder, tasks.criu),
+      ...(await findWalks(pid)),
+      ...calls,
+    ];
     return traitsOf(task, withPeers(resources, peers), [...(refused.get(pid) ?? []), ...others]);
   });
   return obstaclesOfTasks(traits, readNamespaces('self').user);
