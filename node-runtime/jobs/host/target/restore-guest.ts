@@ -1,10 +1,10 @@
 // The target's `restore`, `lock` and `go` steps: restores a guest with CRIU, checks it and lets it run.
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { sleep } from '../../../common/base/clock.ts';
 import { routeConnections } from '../../job/linux/connection-routes.ts';
 import { PlumpError } from '../../../common/base/errors.ts';
 import { mayRunAway } from '../core/host-rules.ts';
-import { mountRecord, restoreExternals, restoreMounts, trialMounts } from '../core/job-mounts.ts';
+import { MASKED_FILES, mountRecord, restoreExternals, restoreMounts, trialMounts } from '../core/job-mounts.ts';
 import type { DumpRecord } from '../../../common/model/job/guest.ts';
 import type { JobSpec } from '../../../common/model/job/job-spec.ts';
 import { forgetSizes } from '../../../system/criu/wire/file-sizes.ts';
@@ -26,6 +26,7 @@ import { GUEST_HOOKS } from '../hooks.ts';
 import { tasksOf, untilStopped } from '../tasks/guest-tasks.ts';
 import { trialPaths } from './trial-paths.ts';
 import { useSpares } from '../files/spare-files.ts';
+import { withMasks } from '../../../system/criu/wire/masks.ts';
 
 const RESTORE_TIMEOUT_MS = 120_000;
 const POLL_INTERVAL_MS = 50;
@@ -150,11 +151,13 @@ async function runCriu(guest: Guest, spec: JobSpec): Promise<void> {
   await untilStopped(guest);
 }
 
-/** Removes from the images the mounts that home has unmounted since the job started, and keeps the others usable. */
+/** Fits the mounts in the images to this kernel, and to what home has unmounted or renamed since the job started. */
 function repairMounts(images: string, { mounts }: JobSpec): void {
   const gone = new Set(mounts.flatMap((mount) => (mount.gone ? mount.path : [])));
-  for (const name of readdirSync(images).filter((file) => /^mountpoints-\d+\.img$/.test(file)))
-    writeFileSync(`${images}/${name}`, withoutDeletedSources(withoutMounts(readFileSync(`${images}/${name}`), gone)));
+  for (const name of readdirSync(images).filter((file) => /^mountpoints-\d+\.img$/.test(file))) {
+    const image = withoutDeletedSources(withoutMounts(readFileSync(`${images}/${name}`), gone));
+    writeFileSync(`${images}/${name}`, withMasks(image, MASKED_FILES, existsSync));
+  }
 }
 
 function repairFiles(file: string): void {

@@ -1,7 +1,7 @@
 // Reads and changes how CRIU recreates deleted open files ("ghost files") during a restore.
 import { bytesField, imageMessage, imageOf, varintField } from './encode.ts';
 import { imageEntries, imageHead } from './entries.ts';
-import { readFields } from './protobuf.ts';
+import { findField, withField } from './protobuf.ts';
 
 /** Field numbers of remap_file_path_entry, and the value of its type for a ghost file (remap-file-path.proto). */
 const ORIGINAL_ID = 1;
@@ -19,8 +19,8 @@ const MAGIC = { remaps: 0x5913_3954, ghost: 0x5258_3605 } as const;
 
 /** Returns the former paths (latin1) of the ghost files by file id, given remap-fpath.img and files.img. */
 export function ghostNames(remaps: Buffer, files: Buffer): Map<bigint, string> {
-  const ghosts = imageEntries(remaps).filter((entry) => fieldOf(entry, REMAP_TYPE)?.value === GHOST);
-  const ids = new Set(ghosts.map((entry) => fieldOf(entry, ORIGINAL_ID)?.value));
+  const ghosts = imageEntries(remaps).filter((entry) => findField(entry, REMAP_TYPE)?.value === GHOST);
+  const ids = new Set(ghosts.map((entry) => findField(entry, ORIGINAL_ID)?.value));
   return new Map([...fileNames(files)].filter(([id]) => ids.has(id)));
 }
 
@@ -28,9 +28,9 @@ export function ghostNames(remaps: Buffer, files: Buffer): Map<bigint, string> {
 export function fileNames(files: Buffer): Map<bigint, string> {
   const names = new Map<bigint, string>();
   for (const entry of imageEntries(files)) {
-    const id = fieldOf(entry, FILE_ID)?.value;
-    const file = fieldOf(entry, REGULAR)?.bytes;
-    const name = file && fieldOf(file, NAME)?.bytes;
+    const id = findField(entry, FILE_ID)?.value;
+    const file = findField(entry, REGULAR)?.bytes;
+    const name = file && findField(file, NAME)?.bytes;
     if (id !== undefined && name !== undefined) names.set(id, name.toString('latin1'));
   }
   return names;
@@ -39,8 +39,8 @@ export function fileNames(files: Buffer): Map<bigint, string> {
 /** Returns a copy of files.img in which these files have other paths. */
 export function withNames(files: Buffer, names: ReadonlyMap<bigint, string>): Buffer {
   const entries = imageEntries(files).map((entry) => {
-    const name = names.get(fieldOf(entry, FILE_ID)?.value ?? -1n);
-    const file = fieldOf(entry, REGULAR)?.bytes;
+    const name = names.get(findField(entry, FILE_ID)?.value ?? -1n);
+    const file = findField(entry, REGULAR)?.bytes;
     if (name === undefined || file === undefined) return entry;
     return withField(
       entry,
@@ -60,11 +60,11 @@ export function withNames(files: Buffer, names: ReadonlyMap<bigint, string>): Bu
 export function withMergedGhosts(remaps: Buffer, startOf: (id: bigint) => Buffer): { image: Buffer; unused: bigint[] } {
   const [firstOfFile, unused] = [new Map<string, bigint>(), new Set<bigint>()];
   const entries = imageEntries(remaps).map((entry) => {
-    const id = fieldOf(entry, GHOST_ID)?.value;
-    if (id === undefined || fieldOf(entry, REMAP_TYPE)?.value !== GHOST) return entry;
+    const id = findField(entry, GHOST_ID)?.value;
+    if (id === undefined || findField(entry, REMAP_TYPE)?.value !== GHOST) return entry;
     const start = startOf(id);
     const ghost = start.subarray(FIRST_ENTRY, FIRST_ENTRY + start.readUInt32LE(FIRST_ENTRY - 4));
-    const file = `${fieldOf(ghost, DEVICE)?.value} ${fieldOf(ghost, INODE)?.value}`;
+    const file = `${findField(ghost, DEVICE)?.value} ${findField(ghost, INODE)?.value}`;
     const first = firstOfFile.get(file) ?? id;
     firstOfFile.set(file, first);
     if (first !== id) unused.add(id);
@@ -88,16 +88,4 @@ export function withGhost(remaps: Buffer, files: readonly bigint[], ghost: bigin
     Buffer.concat([varintField(ORIGINAL_ID, id), varintField(GHOST_ID, ghost), varintField(REMAP_TYPE, GHOST)]),
   );
   return imageOf(MAGIC.remaps, [...(remaps.length === 0 ? [] : imageEntries(remaps)), ...added]);
-}
-
-function fieldOf(message: Buffer, number: number) {
-  return readFields(message).find((field) => field.number === number);
-}
-
-function withField(message: Buffer, number: number, encoded: Buffer): Buffer {
-  return Buffer.concat(
-    readFields(message).map((field, index, all) =>
-      field.number === number ? encoded : message.subarray(all[index - 1]?.end ?? 0, field.end),
-    ),
-  );
 }

@@ -29,6 +29,19 @@ export function readFields(message: Buffer): Field[] {
   return fields;
 }
 
+export function findField(message: Buffer, number: number): Field | undefined {
+  return readFields(message).find((field) => field.number === number);
+}
+
+/** Returns a copy of the message with `encoded` in place of this field. */
+export function withField(message: Buffer, number: number, encoded: Buffer): Buffer {
+  return Buffer.concat(
+    readFields(message).map((field, index, all) =>
+      field.number === number ? encoded : message.subarray(all[index - 1]?.end ?? 0, field.end),
+    ),
+  );
+}
+
 function readValue(message: Buffer, number: number, wireType: number, at: number): Field {
   if (wireType === 0) {
     const { value, end } = readVarint(message, at);
