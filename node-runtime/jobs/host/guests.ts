@@ -31,6 +31,7 @@ import { GuestViews, unenforcedOf } from './guest-views.ts';
 import { scanGuest } from './guard/adapt-guest.ts';
 import { dropHold } from './guard/guard-state.ts';
 import { EndedOrphans } from './ended-orphans.ts';
+import { listLibraries } from './files/libraries.ts';
 
 /** This member's admission rules. `promised` is the memory that is reserved for guests and not used yet. */
 export interface HostRules extends LaneRules {
@@ -140,7 +141,9 @@ export class Guests implements HostOps, ImageReceiver {
 
   dropHold: HostOps['dropHold'] = (ref) => this.#enqueueIfRunning(ref, dropHold);
 
-  prepare: HostOps['prepare'] = (ref, spec) => this.#enqueue(ref, (guest) => prepareGuest(guest, spec));
+  libraries: HostOps['libraries'] = async (ref) => await listLibraries(this.#guest(ref));
+
+  prepare: HostOps['prepare'] = (ref, ...rest) => this.#enqueue(ref, (guest) => prepareGuest(guest, ...rest));
 
   link: HostOps['link'] = (ref, to) => this.#enqueue(ref, (guest) => linkGuest(guest, to, this.#send));
 

@@ -1,13 +1,14 @@
 // The operations that a job's home and its hosts perform for each other. docs/internals/migration.md gives their order.
 import type {
   DumpRecord,
-  OffloadRequest,
-  OffloadResult,
+  FileParts,
   GuestExit,
   GuestRef,
   GuestView,
   ImageTarget,
   LaneOffer,
+  OffloadRequest,
+  OffloadResult,
   PrecopyRecord,
   QuiesceRecord,
   Reservation,
@@ -36,8 +37,10 @@ export interface HostOps {
   scan(ref: GuestRef): Promise<readonly Finding[]>;
   /** Tells the guest's guard that the job cannot come home. A held thread then gets its illegal instruction. */
   dropHold(ref: GuestRef): Promise<void>;
+  /** Lists what a target should read before the pause. */
+  libraries(ref: GuestRef): Promise<FileParts>;
   /** Sets up what a migrating job needs on the target, apart from its images. */
-  prepare(ref: GuestRef, spec: JobSpec): Promise<void>;
+  prepare(ref: GuestRef, spec: JobSpec, libraries?: FileParts): Promise<void>;
   /** Connects the source to the target and sends the shim's executable. */
   link(ref: GuestRef, to: ImageTarget): Promise<PrecopyRecord>;
   /** Sends the memory that the running guest has written since the last round. */

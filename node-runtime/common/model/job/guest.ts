@@ -119,6 +119,14 @@ const decodeHeldFile = object({
 });
 export type HeldFile = Decoded<typeof decodeHeldFile>;
 
+export const MAX_FILE_PARTS = 2048;
+/** The parts of home's files that the restore of a job will read. */
+export const decodeFileParts = list(
+  object({ path: bytes(4096), offset: integer(), length: integer() }),
+  MAX_FILE_PARTS,
+);
+export type FileParts = Decoded<typeof decodeFileParts>;
+
 /** The source's report of a dump. The target checks the restored job against it. */
 export const decodeDumpRecord = object({
   quiet: decodeQuiesceRecord,

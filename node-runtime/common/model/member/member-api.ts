@@ -2,15 +2,16 @@
 import { choice, type Decoder, integer, list, nothing, optional, tuple } from '../../base/decoder.ts';
 import {
   decodeDumpRecord,
+  decodeFileParts,
   decodeFindings,
-  decodeOffloadRequest,
-  decodeOffloadResult,
   decodeGuestExit,
   decodeGuestRef,
   decodeGuestView,
   decodeImageTarget,
   decodeLaneOffer,
   decodeMemberLoad,
+  decodeOffloadRequest,
+  decodeOffloadResult,
   decodePrecopyRecord,
   decodeQuiesceRecord,
   decodeReservation,
@@ -39,7 +40,8 @@ export const HOST_CALLS: Readonly<Record<keyof HostOps, MemberCall>> = {
   cantmove: { args: tuple(ref), value: decodeObstacles, ms: 30_000 },
   scan: { args: tuple(ref), value: decodeFindings, ms: 600_000 },
   dropHold: { args: tuple(ref), ...done, ms: 5000 },
-  prepare: { args: tuple(ref, decodeJobSpec), ...done, ms: 90_000 },
+  libraries: { args: tuple(ref), value: decodeFileParts, ms: 30_000 },
+  prepare: { args: tuple(ref, decodeJobSpec, optional(decodeFileParts)), ...done, ms: 90_000 },
   quiet: { args: tuple(ref, move), value: decodeQuiesceRecord, ms: 20_000 },
   // These may run as long as the images make progress: a large job takes a long time on a slow network.
   link: { args: tuple(ref, decodeImageTarget), value: decodePrecopyRecord, ms: 180_000 },

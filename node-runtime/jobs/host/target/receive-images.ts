@@ -3,12 +3,15 @@ import { mkdirSync } from 'node:fs';
 import { withIdleTimeout } from '../../../common/base/idle-timeout.ts';
 import { PlumpError } from '../../../common/base/errors.ts';
 import type { JobSpec } from '../../../common/model/job/job-spec.ts';
+import type { FileParts } from '../../../common/model/job/guest.ts';
+import { settleBoth } from '../../../common/base/settle-both.ts';
 import { growOnDemand } from '../core/growing-reservation.ts';
 import { mayRunAway } from '../core/host-rules.ts';
 import { makeGuestDev, mountImageTmpfs, removeMounts, resizeImageTmpfs, usedBytes } from '../linux/guest-dev.ts';
 import type { Guest } from '../guest.ts';
 import { storeImages } from './image-sink.ts';
 import { loadCriuForRestore } from './restore-guest.ts';
+import { prefetchLibraries } from '../files/libraries.ts';
 
 const EXTRA_IMAGE_BYTES = 4 * 2 ** 20;
 /** Idle timeouts for the memory and for the other images. They are longer than the sender's, so that it fails first. */
@@ -19,14 +22,14 @@ const IDLE_TIMEOUT_MS = 30_000;
 export type Widen = (guest: Guest, imageBytes: number) => void;
 
 /** The `prepare` step: does everything that needs no images, while the job still runs on the source. */
-export async function prepareGuest(guest: Guest, spec: JobSpec): Promise<void> {
+export async function prepareGuest(guest: Guest, spec: JobSpec, libraries: FileParts = []): Promise<void> {
   const { context, ref } = guest;
   if (!mayRunAway(spec))
     throw new PlumpError('PLUMP_REFUSED', `cannot prepare for job ${ref.id}: it may run only at its home`);
   await expectImages(guest);
   if (!guest.atHome && spec.network !== 'host') await context.links.tunnel(ref.home);
   await context.clients.open(ref.home, spec);
-  await loadCriuForRestore(guest, spec);
+  await settleBoth(loadCriuForRestore(guest, spec), prefetchLibraries(guest, spec, libraries));
 }
 
 /** Receives memory: a round of a pre-copy, or that of the dump. */

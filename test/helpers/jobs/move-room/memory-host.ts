@@ -111,6 +111,8 @@ export class MemoryHost implements HostOps {
 
   dropHold: HostOps['dropHold'] = async (ref) => void delete this.#guest(ref).hold;
 
+  libraries: HostOps['libraries'] = async (ref) => (this.#guest(ref), []);
+
   async prepare(ref: GuestRef): Promise<void> {
     this.#guest(ref);
     await this.#work('prepare');

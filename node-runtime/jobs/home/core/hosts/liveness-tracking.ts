@@ -20,6 +20,7 @@ export function withLivenessTracking(ops: HostOps, heard: () => void): HostOps {
     cantmove: (...args) => track(ops.cantmove(...args)),
     scan: (...args) => track(ops.scan(...args)),
     dropHold: (...args) => track(ops.dropHold(...args)),
+    libraries: (...args) => track(ops.libraries(...args)),
     prepare: (...args) => track(ops.prepare(...args)),
     link: (...args) => track(ops.link(...args)),
     precopy: (...args) => track(ops.precopy(...args)),

@@ -114,9 +114,14 @@ async function prepare(home: MoveDeps, job: Job, move: Move, options: MoveOption
     want = { ...want, imageBytes: capacity };
   };
   await runStep('reserve', blameTarget(job, target.reserve(targetRef, want)));
-  await runStep('prepare', blameTarget(job, target.prepare(targetRef, spec)));
-  const images = { overlay: to, generation, token };
   const [source, sourceRef] = [home.host(job.host), currentRef(home.self, job)];
+  const prepareTarget = async () => {
+    const libraries = isUrgent() ? [] : await source.libraries(sourceRef);
+    checkActive(job);
+    await blameTarget(job, target.prepare(targetRef, spec, libraries));
+  };
+  await runStep('prepare', prepareTarget());
+  const images = { overlay: to, generation, token };
   const linked = await runStep('link', source.link(sourceRef, images));
   const round = (rounds: number) => runStep('precopy', source.precopy(sourceRef, { ...images, rounds }));
   // The reservation is widened when the job has used half of its allowance for growth.

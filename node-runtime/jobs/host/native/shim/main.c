@@ -9,6 +9,7 @@
  * - digest <SPEC: prints a checksum of each `arg=` file, which it reads as the job's user.
  * - locate <SPEC, newer <SPEC: see search.h.
  * - recreate <SPEC: see recreate.h.
+ * - prefetch <SPEC: see prefetch.h.
  * - locks PID…: prints the locks of stopped tasks, one JSON object per line.
  * - unlock PID…: prints the locks and releases them.
  * - relock PID… <LOCKS: takes the locks again, and prints those that it could not get.
@@ -35,6 +36,7 @@
 #include "helpers/digest.h"
 #include "helpers/identify.h"
 #include "helpers/next-pid.h"
+#include "helpers/prefetch.h"
 #include "helpers/recreate.h"
 #include "helpers/search.h"
 #include "init/parent.h"
@@ -63,6 +65,8 @@ int main(int argc, char **argv)
 		return with_spec(search_newer, NULL, STDERR_FILENO);
 	if (argc == 2 && strcmp(command, "recreate") == 0)
 		return with_spec(recreate_step, NULL, STDERR_FILENO);
+	if (argc == 2 && strcmp(command, "prefetch") == 0)
+		return with_spec(prefetch_files, NULL, STDERR_FILENO);
 	if (argc == 2 && strcmp(command, "runner") == 0)
 		return runner_serve();
 	if (argc == 2 && strcmp(command, "access") == 0)
@@ -91,6 +95,6 @@ int main(int argc, char **argv)
 		pause();
 	if (argc == 2 && strcmp(command, "cpuid") == 0)
 		return cpu_print();
-	fprintf(stderr, "usage: shim runner | criu -- PROGRAM... | access | describe | identify | digest | locate | newer | recreate | locks PID... | unlock PID... | relock PID... | settle JOB DIRECTORY PID... | adopt JOB PID... | own JOB DIRECTORY | unrepair PID... | continue PID... | next-pid PID NEXT | flush DIRECTORY... | wait | cpuid\n");
+	fprintf(stderr, "usage: shim runner | criu -- PROGRAM... | access | describe | identify | digest | locate | newer | recreate | prefetch | locks PID... | unlock PID... | relock PID... | settle JOB DIRECTORY PID... | adopt JOB PID... | own JOB DIRECTORY | unrepair PID... | continue PID... | next-pid PID NEXT | flush DIRECTORY... | wait | cpuid\n");
 	return 2;
 }
