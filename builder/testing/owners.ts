@@ -54,6 +54,7 @@ export const OWNERS: Readonly<Record<string, readonly [string] | readonly [strin
   'node-runtime/jobs/home/native/': ['guests', 'sanitizers'],
   'node-runtime/jobs/homefs/': ['at-home', 'homes'],
   'node-runtime/jobs/host/': ['moves', 'hosts'],
+  'node-runtime/jobs/host/files/': ['runtimes', 'moves'],
   'node-runtime/jobs/host/guard/': ['cpu-guard'],
   'node-runtime/jobs/host/guard/adapt': ['cpus'],
   'node-runtime/jobs/host/lanes/': ['lanes'],

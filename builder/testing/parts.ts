@@ -28,6 +28,7 @@ export const NATIVE_PARTS: readonly Part[] = [
   part('pids', 'cluster', 'jobs have different PIDs, also after moves, resumes and restarts'),
   part('capture', 'cluster', 'ordinary processes migrate on request'),
   part('capture-ties', 'cluster', 'captured processes keep their sockets, locks, timers and deleted files'),
+  part('runtimes', 'cluster', 'jobs keep mapped locks and pidfds, and move to a cold host with another /proc'),
   part('checkpoints', 'cluster', 'jobs outlive power cuts of their hosts'),
   part('trial-restore', 'cluster', 'checkpoints are tested without harm to the job'),
   part('aborts', 'cluster', 'partitions, failed restores, forged images'),

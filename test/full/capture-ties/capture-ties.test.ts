@@ -36,6 +36,7 @@ for (const [what, args] of Object.entries({
   'half-closed TCP connections': 'half_closed',
   'the data that it has sent just before its exit': 'upload',
   'socket pairs with unread data': 'pairs',
+  'sockets that are neither bound nor connected': 'unused_sockets',
   'POSIX timers, timerfds and a signalfd': 'timers',
   'a sparse deleted file, a sealed memfd and memory that a child shares': 'files',
 }))

@@ -73,6 +73,20 @@ export const FILES: readonly MigrationRow[] = [
     test: 'a flock on a file holds after a migration, and one on a directory keeps the job at home',
   },
   {
+    what: 'a lock that only a mapping holds, on shared memory',
+    obstacle: 'mapped-lock',
+    how: '',
+    openMosix: '',
+    test: 'a job stays where it is if a mapping holds a lock on its shared memory',
+  },
+  {
+    what: 'a lock that only a mapping holds, before the first move from home',
+    obstacle: 'awaited-lock',
+    how: '',
+    openMosix: '',
+    test: 'a job stays at home while another process waits for the lock of its mapping',
+  },
+  {
     what: 'a SQLite database in WAL mode',
     obstacle: 'wal-database',
     how: '',

@@ -73,9 +73,9 @@ f = open("f", "w"); fcntl.lockf(f, fcntl.LOCK_EX)`),
     /process \d+, which cannot be paused, has the locked file .*\/f open/,
   ],
   [
-    'a lock that only a mapping keeps',
-    countAfter(`with open("count.py") as f: fcntl.flock(f, fcntl.LOCK_SH); libc.mmap(0, 4096, 1, 2, f.fileno(), 0)`),
-    /it may hold a lock on a mapped file for which it has no descriptor/,
+    'a lock that only the mapping of a system file keeps',
+    countAfter(`with open("/etc/group") as f: fcntl.flock(f, fcntl.LOCK_SH); libc.mmap(0, 4096, 1, 2, f.fileno(), 0)`),
+    /a mapping may hold a lock on \/etc\/group that cannot be passed on/,
   ],
   [
     'a deleted file that its parent can write',

@@ -12,8 +12,8 @@ import { runShim, userRecords } from '../../../system/linux/process/shim.ts';
 const HEAD_BYTES = 16 * 1024;
 /** A larger mapping is data, of which the job may have changed only a few pages. */
 const MAX_PART_BYTES = 16 * 2 ** 20;
-/** It keeps the list within one message. */
-const MAX_PATH_LENGTH = 256;
+/** It keeps the list within one message, however its bytes are escaped. */
+const MAX_PATH_LENGTH = 1024;
 /** The restore reads what is left after this time. */
 const PREFETCH_MS = 45_000;
 

@@ -1,0 +1,102 @@
+// Jobs keep the mapped locks of Java and the pidfds of Go, and move to a cold host with another /proc.
+import test from 'ava';
+import { settled } from '../../helpers/jobs/faulty-move/blows.ts';
+import { failAt, faultyAgents, goOn, hasFailedAt } from '../../helpers/lab/agents.ts';
+import { labForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
+import { userShell } from '../../helpers/lab/user-shell.ts';
+import { copyProgram } from '../../helpers/policy/plain-lab.ts';
+
+const PROGRAM = 'python3 ~/runtimes.py';
+/** The home directories of a native lab are on an overlay, where a mapping keeps no lock. */
+const LOCKED = '/tmp/locked.$$';
+const STARTS = { 'on a node': 'plumpos run --on n1', 'at home': 'plumpos run --home', 'as a plain process': '' };
+const SAVE = `id=$(plumpos checkpoint --stop --json $job | grep -o '"id":"[^"]*' | cut -d '"' -f 4)
+[ -n "$id" ] || touch stop; wait $job; echo status $?`;
+
+const lab = labForJobs();
+let count = 0;
+test.serial.before(() => copyProgram(lab, 'runtimes.py'));
+
+/** Runs `steps` while the program waits, and returns their output and the program's. */
+function whileWaiting(start, args, steps) {
+  const script = `exec 2>&1; move() { plumpos migrate $job $1 >/dev/null; }
+${start} ${PROGRAM} ${args} >out 2>err </dev/null & job=$!
+until [ -s pid ] || ! kill -0 $job; do sleep 0.05; done
+${steps}
+touch stop; wait; cat out; grep -v 'was stopped' err || true`;
+  return userShell(lab, `runtimes/${count++}`)(script);
+}
+
+for (const [where, start] of Object.entries(STARTS))
+  for (const kind of ['bsd', 'ofd', 'shared'])
+    test.serial(`a program that started ${where} keeps a lock (${kind}) for as long as its mapping`, async (t) => {
+      const steps = `for node in n2 n1; do move $node; ${PROGRAM} probe ${kind} ${LOCKED}; done`;
+      t.is(await whileWaiting(start, `mapped_lock ${kind} ${LOCKED}`, steps), 'held\nheld\nchecked');
+    });
+
+test.serial('a job stays at home while another process waits for the lock of its mapping', async (t) => {
+  const steps = `flock ${LOCKED} true & until grep -q -- "-> .* $! " /proc/locks; do sleep 0.05; done; plumpos ps --why; move n1`;
+  const output = await whileWaiting(STARTS['at home'], `mapped_lock bsd ${LOCKED}`, steps);
+  t.regex(output, /(cantmove: another process waits for its lock on \/tmp\/locked.*){2}checked$/s);
+});
+
+test.serial('a job stays where it is if a mapping holds a lock on its shared memory', async (t) => {
+  const output = await whileWaiting(STARTS['on a node'], 'mapped_lock bsd ../../../../dev/shm/f', 'move n2');
+  t.regex(output, /cantmove: a mapping may hold a lock on \/dev\/shm\/f that cannot be passed on.*checked$/s);
+});
+
+for (const where of ['on a node', 'at home']) {
+  test.serial(`a job that was saved ${where} takes the lock of its mapping again`, async (t) => {
+    const probe = `${PROGRAM} probe bsd ${LOCKED}`;
+    const steps = `${SAVE}; flock ${LOCKED} echo free; plumpos resume $id 2>/dev/null &
+until plumpos ps | grep -q running || ! kill -0 $!; do sleep 0.1; done; ${probe}`;
+    t.is(await whileWaiting(STARTS[where], `mapped_lock bsd ${LOCKED}`, steps), 'status 75\nfree\nheld\nchecked');
+  });
+
+  test.serial(`a job that was saved ${where} resumes although its locked file in /tmp is gone`, async (t) => {
+    const steps = `${SAVE}; rm -r /tmp/statistics; plumpos resume $id 2>>err & job=$!
+until plumpos ps | grep -q running || ! kill -0 $job; do sleep 0.1; done; move n1 2>/dev/null; move n2`;
+    const start = `mkdir /tmp/statistics; ${STARTS[where]}`;
+    t.regex(await whileWaiting(start, 'mapped_lock bsd /tmp/statistics/f', steps), /^status 75\nchecked/);
+  });
+}
+
+test.serial('a job does not resume without its locked file outside /tmp', async (t) => {
+  const steps = `${SAVE}; mv f g; touch stop; plumpos resume $id; plumpos checkpoint --remove $id`;
+  t.regex(await whileWaiting(STARTS['on a node'], 'mapped_lock bsd f', steps), /\/f was deleted or renamed since/);
+});
+
+test.serial('a job moves and is saved with pidfds of its children, and with a file in an epoll set', async (t) => {
+  const steps = `move n2; move home; ${SAVE}; plumpos resume $id 2>/dev/null &`;
+  t.is(await whileWaiting(STARTS['on a node'], 'pidfds', steps), 'status 75\nchecked');
+});
+
+test.serial('the target hides a file of /proc for which the source had no mask', async (t) => {
+  const sh = userShell(lab, 'runtimes/masks');
+  const script = 'echo $$ >pid; until [ -e stop ]; do sleep 0.1; done; wc -c </proc/swaps';
+  const job = sh(`plumpos run --home sh -c '${script}'`);
+  await sh.until('grep -c . pid', '1');
+  const unmask = `for task in /proc/[0-9]*; do
+  ! grep -qs '^NSpid:.*[0-9][[:space:]]${await sh('cat pid')}$' $task/status || nsenter -m -t \${task#/proc/} umount -v /proc/swaps
+done 2>&1`;
+  t.regex(await lab.on('head', 'sh', '-c', unmask), /unmounted/);
+  await sh('plumpos migrate $(cat pid) n1 && plumpos migrate $(cat pid) n2; status=$?; touch stop; exit $status');
+  t.is(await job, '0');
+});
+
+test.serial('a cold host reads the libraries before the pause', async (t) => {
+  await faultyAgents(lab, ['head']);
+  await settled(lab);
+  const received = async () => Number(await lab.on('n2', 'cat', '/sys/class/net/eth0/statistics/rx_bytes'));
+  await failAt(lab, 'head', [{ place: 'home.restore', action: 'hold' }]);
+  const job = whileWaiting(STARTS['on a node'], 'libraries', 'move n2');
+  await lab.until(() => hasFailedAt(lab, 'head', 'home.restore'), Boolean);
+  const before = await received();
+  await goOn(lab, 'head');
+  t.is(await job, 'checked');
+  const bytes = (await received()) - before;
+  t.log(bytes);
+  t.true(bytes < 8e6, `n2 has received ${bytes} bytes since the restore began, and the libraries have 32 MB`);
+});
+
+testNothingLeftBehind(lab, ['n1', 'n2']);
