@@ -4,6 +4,7 @@ import type { Job, JobOptions } from '../job/core/job.ts';
 import { hasEnded } from '../job/core/job-state.ts';
 import type { UnfollowedMount } from '../../common/model/job/guest-ops.ts';
 import type { NodeView } from '../../common/model/member/member.ts';
+import { isaObstacle } from '../../common/model/cpu/isa-level.ts';
 import { sameCpuObstacle } from '../../common/model/cpu/same-cpu.ts';
 import { maskAllows } from './core/job-mask.ts';
 import { type HomeNeeds, WAL_REASON } from './home-needs.ts';
@@ -52,13 +53,15 @@ export function placeWithDatabases(
   users: Pick<DatabaseUsers, 'hostOf'>,
   members: readonly NodeView[],
   { databases }: Pick<HomeNeeds, 'databases'>,
-  options: Pick<JobOptions, 'where' | 'mask' | 'sameCpu'>,
+  options: Pick<JobOptions, 'where' | 'mask' | 'sameCpu' | 'isa'>,
 ): DatabasePlacement | undefined {
   const paths = databases.map(({ path }) => path);
   if (paths.length === 0) return undefined;
   const allowed = allowedMembers(members, options);
   const own = members.find(({ self }) => self);
-  const suits = (member: NodeView) => options.sameCpu !== true || sameCpuObstacle(own, member) === undefined;
+  const suits = (member: NodeView) =>
+    isaObstacle(options.isa, member) === undefined &&
+    (options.sameCpu !== true || sameCpuObstacle(own, member) === undefined);
   const isAtHome = allowed.some(({ self }) => self) || databases.some(({ isOpen }) => isOpen);
   const first = isAtHome ? undefined : (allowed.find(suits) ?? allowed[0]);
   const where = users.hostOf(paths) ?? (first === undefined ? 'home' : [first.overlay]);

@@ -3,6 +3,7 @@ import type { JobFacts } from './core/offload/job-choice.ts';
 import type { Cooldown } from './core/offload/job-cooldowns.ts';
 import { maskAllows } from '../../jobs/home/core/job-mask.ts';
 import { imageCapacity } from '../../jobs/home/core/transfer/image-capacity.ts';
+import { hasIsaLevel } from '../../common/model/cpu/isa-level.ts';
 import type { Handle } from '../../common/model/member/load-message.ts';
 import type { GuestReading } from './guest-readings.ts';
 import type { MemberBook } from './member-book.ts';
@@ -23,6 +24,7 @@ export function localJob(reading: GuestReading, weight: number, cooldown: Cooldo
   const mayBeOn = (member: Handle) => {
     const view = book.viewOf(member);
     if (traits.sameCpu === true && !book.hasSameCpu(member, home)) return false;
+    if (traits.isaLevel && view && member !== home && !hasIsaLevel(view, traits.isaLevel)) return false;
     const named = traits.only === undefined || (view !== undefined && traits.only.includes(view.overlay));
     return (
       named && maskAllows(traits.mask, view?.number) && book.serves(member, home) && book.takes(member, traits.avoids)

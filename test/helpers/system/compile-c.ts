@@ -13,6 +13,7 @@ export interface CompileOptions {
   /** The directory that source paths are relative to. */
   readonly cwd: string;
   readonly flags?: readonly string[];
+  readonly linkFlags?: readonly string[];
   /** Build with ASan and UBSan, which abort the program on the first error. */
   readonly sanitize?: boolean;
   /** Further sources, which are compiled without the sanitizers. */
@@ -46,9 +47,10 @@ export async function compileC(out: string, sources: readonly string[], options:
     ...unchecked.map((source) => cachedObject(trees.tools, [...all, source], cwd)),
   ]);
   mkdirSync(path.dirname(out), { recursive: true });
-  if (isLibrary) return void (await trees.tools.run('ld', ['-shared', '-o', out, ...objects]));
-  if (options.isStatic === true) return await linkStatic(trees, objects, out);
-  await link(trees, [...objects, ...(fuzz ? libFuzzer(await testTools('fuzzer')) : [])], out, sanitize);
+  const inputs = [...(options.linkFlags ?? []), ...objects];
+  if (isLibrary) return void (await trees.tools.run('ld', ['-shared', '-o', out, ...inputs]));
+  if (options.isStatic === true) return await linkStatic(trees, inputs, out);
+  await link(trees, [...inputs, ...(fuzz ? libFuzzer(await testTools('fuzzer')) : [])], out, sanitize);
 }
 
 /** The key has the preprocessed source, so that it changes with every header. */

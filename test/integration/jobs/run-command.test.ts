@@ -1,10 +1,11 @@
 // Tests how `plumpos run` and its openMosix aliases turn arguments, environment and configuration into a request.
 
-import { chmodSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
 import { JobRig, type Request } from '../../helpers/jobs/job-room.ts';
+import { compileC } from '../../helpers/system/compile-c.ts';
 
 // Set up in a hook, so that a run that matches no test of this file does not pay for it.
 let rig: JobRig;
@@ -29,6 +30,7 @@ async function requestOf(command: string): Promise<Record<string, readonly strin
     'cpu',
     'cpubaseline',
     'samecpu',
+    'isa',
     'batch',
     'nomig',
     'cpujob',
@@ -225,4 +227,32 @@ test.serial("the agent's advice after SIGILL reaches a piped stderr, after the p
     const { stdout } = await rig.sh(`{ plumpos run sh -c 'echo own >&2; ${script}'; echo "status $?"; } 2>&1 | cat`);
     t.regex(`${stdout}`, /own\nplumpos run: use --not n1\n(.*\n)?status 132\n$/);
   }
+});
+
+test.serial('the request has the x86-64 level of a program, its interpreter or its glibc', async (t) => {
+  const bin = mkdtempSync('/tmp/plumpos-marks-');
+  t.teardown(() => rmSync(bin, { recursive: true }));
+  chmodSync(bin, 0o755);
+  const cwd = path.resolve(import.meta.dirname, '../../fixtures/cpus');
+  const loader = `${bin}/ld-linux-x86-64.so.2`;
+  await compileC(`${bin}/v3`, ['loader.c'], { cwd, linkFlags: ['-z', 'x86-64-v3'] });
+  await compileC(`${bin}/static`, ['traces.c'], { cwd, isStatic: true, linkFlags: ['-z', 'x86-64-v3'] });
+  await compileC(`${bin}/libc.so.6`, ['tls.c'], { cwd, isLibrary: true, linkFlags: ['-z', 'x86-64-v4'] });
+  await compileC(`${bin}/own-glibc`, ['loader.c'], {
+    cwd,
+    linkFlags: ['-z', 'x86-64-v2', `--dynamic-linker=${loader}`],
+  });
+  writeFileSync(loader, '');
+  writeFileSync(`${bin}/script`, `#!/usr/bin/env ${bin}/v3\n`, { mode: 0o755 });
+  writeFileSync(`${bin}/truncated`, readFileSync(`${bin}/v3`).subarray(0, 200), { mode: 0o755 });
+  const v3 = [`x86-64-v3 ${bin}/v3`];
+  const marks = {
+    v3,
+    script: v3,
+    'own-glibc': [`x86-64-v4 ${bin}/libc.so.6`],
+    static: undefined,
+    truncated: undefined,
+  };
+  for (const [name, mark] of Object.entries(marks))
+    t.deepEqual((await requestOf(`plumpos run ${bin}/${name}`)).isa, mark, name);
 });

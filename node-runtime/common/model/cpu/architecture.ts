@@ -1,5 +1,6 @@
-// The rules that decide which programs can start on a 32-bit member. docs/cpus.md explains them.
+// The rules that decide which programs can start on a 32-bit or an old member. docs/cpus.md explains them.
 import { obstacle, type Obstacle } from '../obstacles/obstacle.ts';
+import { type IsaNeed, isaObstacle } from './isa-level.ts';
 
 /** The kind of programs that a member's kernel runs. An amd64 member runs i386 programs too. */
 export const ABIS = ['amd64', 'i386'] as const;
@@ -15,6 +16,7 @@ export interface ProgramNeeds {
   readonly abi?: Abi;
   /** The oldest CPU that can run it, as the user states it. An ELF header does not record that. */
   readonly needs?: CpuLevel;
+  readonly isa?: IsaNeed;
   /** The job's placement. A list means that the user named the members. */
   readonly where: string | readonly string[];
 }
@@ -47,8 +49,8 @@ export function hasCpuLevel(member: Pick<Member, 'cpuFlags'>, level: CpuLevel): 
  * Returns why the program cannot start on the member, or undefined if it can. A 32-bit program goes to a 32-bit member
  * only at the user's request, because it may need a newer CPU or start 64-bit programs. Home always takes its own jobs.
  */
-export function architectureObstacle({ abi, needs, where }: ProgramNeeds, member: Member): Obstacle | undefined {
-  if (!is32Bit(member) || member.self) return undefined;
+export function architectureObstacle({ abi, needs, isa, where }: ProgramNeeds, member: Member): Obstacle | undefined {
+  if (!is32Bit(member) || member.self) return isaObstacle(isa, member);
   if (abi !== 'i386') return obstacle('not-32-bit', { node: member.name });
   if (needs === undefined)
     return typeof where === 'object' ? undefined : obstacle('not-requested', { node: member.name });

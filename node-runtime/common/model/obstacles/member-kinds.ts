@@ -17,6 +17,10 @@ export const MEMBER_KINDS = {
   'cpu-failed-in-batch': { text: 'in a job of its batch on a CPU like that of {node}, {cause}', remedy: LIKE_CPU },
   'not-adapted': { text: "it cannot be adapted to the target's CPU: {cause}", passes: 'often', remedy: LIKE_CPU },
   'same-cpu': { text: '--same-cpu: the CPU of {node} {difference}', remedy: LIKE_CPU },
+  'isa-level': {
+    text: '{path} needs {level}, and the CPU of {node} lacks {features}',
+    remedy: 'choose a member with a newer CPU',
+  },
   'not-32-bit': {
     text: '{node} is a 32-bit PC, and the program or its interpreter is not a 32-bit one (64-bit or unknown)',
   },

@@ -13,6 +13,7 @@ export function traitsOf(clock: Clock, job: Job): JobTraits {
     ...(typeof options.where === 'object' ? { only: options.where } : {}),
     ...(options.mask?.filter === true ? { mask: options.mask } : {}),
     ...(options.sameCpu === true && { sameCpu: true }),
+    ...(options.isa && { isaLevel: options.isa.level }),
     ...(avoids.length > 0 && { avoids }),
     ...(job.expected && { expected: job.expected }),
     ageMs: Math.max(0, Math.round(clock.wall() - startedAt)),

@@ -1,6 +1,8 @@
 // Decodes the requests that deputies send over run.sock.
-import { type Abi, CPU_LEVELS, type CpuLevel } from '../../../common/model/cpu/architecture.ts';
-import { PlumpError } from '../../../common/base/errors.ts';
+import { CPU_LEVELS, type ProgramNeeds } from '../../../common/model/cpu/architecture.ts';
+import { ISA_LEVELS } from '../../../common/model/cpu/isa-level.ts';
+import { textOf } from '../../../common/base/byte-text.ts';
+import { withoutControls } from '../../../common/base/controls.ts';
 import { requestKeyOf, RUN_OPTIONS } from '../../../common/cli/run-options.ts';
 import type { PublishedPort } from '../../../common/model/job/guest-ops.ts';
 import type { JobHint } from '../../../common/model/job/job.ts';
@@ -14,6 +16,7 @@ import {
   type Stdio,
   SOCKET_ADDRESSES,
 } from '../../../common/model/job/job-spec.ts';
+import { invalid, number, optional, type Records, recordsOf, required } from './records.ts';
 
 /** A request to run a program. It does not contain the caller's identity, which comes from the kernel. */
 export interface RunRequest {
@@ -35,8 +38,8 @@ export interface RunRequest {
   readonly needsConfirmation?: true;
   /** The command is `plumpos sh`. */
   readonly isShell?: true;
-  /** Whether the program and its interpreters are 32-bit, as the deputy reports it, and the value of `--needs`. */
-  readonly architecture: { readonly abi?: Abi; readonly needs?: CpuLevel };
+  /** Which CPU the program and its interpreters are for, as the deputy reports it, and the value of `--needs`. */
+  readonly architecture: Omit<ProgramNeeds, 'where'>;
   /** The members of `--only` and `--not`, as the user named them. */
   readonly only: readonly string[] | undefined;
   readonly not: readonly string[] | undefined;
@@ -104,8 +107,6 @@ export type DeputyRequest =
   /** `plumpos run` wants its defaults from this content of plumpos.config.json. */
   | { readonly config: Buffer };
 
-type Records = ReadonlyMap<string, readonly string[]>;
-
 /**
  * A message is a sequence of NUL-terminated `key=value` records, whose values are arbitrary bytes.
  * @throws PlumpError PLUMP_PROTOCOL
@@ -162,7 +163,7 @@ function recoveryOf(records: Records): Pick<RunRequest, 'recovery'> {
 
 const RUN_KEYS = new Set([
   ...Object.keys(RUN_OPTIONS).map(requestKeyOf),
-  ...`verb hostname cwdinode umask nice rlimit fd tty ignore i386 file arg env extra dropped clue special database
+  ...`verb hostname cwdinode umask nice rlimit fd tty ignore i386 isa file arg env extra dropped clue special database
   unreadable batch retryof interactive shell asked inner confirm`.split(/\s+/),
 ]);
 
@@ -261,7 +262,11 @@ function architectureOf(records: Records): RunRequest['architecture'] {
   const name = optional(records, 'needs');
   const needs = CPU_LEVELS.find((level) => level === name);
   if (name !== undefined && needs === undefined) throw invalid(`needs=${name.slice(0, 40)}`);
-  return { ...(records.has('i386') && { abi: 'i386' }), ...(needs && { needs }) };
+  const mark = optional(records, 'isa');
+  const level = ISA_LEVELS.find((known) => mark?.startsWith(`${known} `));
+  if (mark !== undefined && level === undefined) throw invalid(`isa=${mark.slice(0, 40)}`);
+  const isa = mark && level && { level, file: withoutControls(textOf(mark.slice(level.length + 1)), '?') };
+  return { ...(records.has('i386') && { abi: 'i386' }), ...(needs && { needs }), ...(isa && { isa }) };
 }
 
 function hostNameOf(records: Records): string | undefined {
@@ -282,22 +287,6 @@ function hintsOf(records: Records): JobHint[] {
   if (name !== undefined && decay === undefined) throw invalid(`decay=${name.slice(0, 40)}`);
   const kind = (['cpujob', 'iojob'] as const).filter((hint) => records.has(hint));
   return [...kind, ...(decay === undefined ? [] : [decay])];
-}
-
-function recordsOf(bytes: Buffer): Records {
-  const records = new Map<string, string[]>();
-  if (bytes.length > 0 && bytes.at(-1) !== 0) throw invalid('the last record is not terminated');
-  for (let at = 0; at < bytes.length; ) {
-    const end = bytes.indexOf(0, at);
-    const equals = bytes.indexOf(0x3d, at);
-    if (equals < 0 || equals > end || equals === at) throw invalid('a record without a key');
-    const key = bytes.toString('latin1', at, equals);
-    const values = records.get(key) ?? [];
-    values.push(bytes.toString('latin1', equals + 1, end));
-    records.set(key, values);
-    at = end + 1;
-  }
-  return records;
 }
 
 function stdioOf(texts: readonly string[]): Stdio[] {
@@ -340,28 +329,4 @@ function portOf(text: string): PublishedPort {
   const port = Number(parts?.[2]);
   if (!parts || port < 1 || port > 65_535) throw invalid(`port '${text.slice(0, 40)}'`);
   return parts[1] === undefined ? { port } : { address: parts[1], port };
-}
-
-function optional(records: Records, key: string): string | undefined {
-  const values = records.get(key);
-  if (values !== undefined && values.length > 1) throw invalid(`duplicate key '${key}'`);
-  return values?.[0];
-}
-
-function required(records: Records, key: string): string {
-  const value = optional(records, key);
-  if (value === undefined) throw invalid(`missing key '${key}'`);
-  return value;
-}
-
-function number(records: Records, key: string, min: number, max: number): number | undefined {
-  const text = optional(records, key);
-  if (text === undefined) return undefined;
-  const value = Number(text);
-  if (!/^-?\d+$/.test(text) || value < min || value > max) throw invalid(`${key}=${text.slice(0, 40)}`);
-  return value;
-}
-
-function invalid(what: string): PlumpError {
-  return new PlumpError('PLUMP_PROTOCOL', `invalid request from the deputy: ${what}`);
 }

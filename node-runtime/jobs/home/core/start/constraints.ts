@@ -1,9 +1,10 @@
-// Applies the user's placement options (`--on`, `--only`, `--not` and `--same-cpu`) to a job.
+// Applies the user's placement options (`--on`, `--only`, `--not` and `--same-cpu`) and the program's level to a job.
 import { barOn } from '../batch/batch-bars.ts';
 import type { HomeDeps } from '../home-deps.ts';
 import { maskAllows, maskText } from '../job-mask.ts';
 import type { Job } from '../../../job/core/job.ts';
 import { isLiving } from '../../../../common/model/member/member.ts';
+import { isaObstacle } from '../../../../common/model/cpu/isa-level.ts';
 import { sameCpuObstacle } from '../../../../common/model/cpu/same-cpu.ts';
 import { obstacle, type Obstacle } from '../../../../common/model/obstacles/obstacle.ts';
 
@@ -37,14 +38,20 @@ function batchObstacle(home: Home, { batchBars }: Job, overlay: string): Obstacl
   return member && bar && obstacle('cpu-failed-in-batch', { node: member.name, cause: bar.cause });
 }
 
-/** The reasons why `--same-cpu` excludes living members that the other options allow. */
+/** The reasons why `--same-cpu` or the program's level excludes living members that the other options allow. */
 export function unlikeCpuObstacles(home: Home, job: Pick<Job, 'options'>): Obstacle[] {
-  if (job.options.sameCpu !== true) return [];
+  if (job.options.sameCpu !== true && job.options.isa === undefined) return [];
   const requested = home.members().filter((member) => isLiving(member) && isRequested(home, job, member.overlay));
   return requested.flatMap(({ overlay }) => unlikeCpuObstacle(home, job, overlay) ?? []);
 }
 
-function unlikeCpuObstacle(home: Home, { options }: Pick<Job, 'options'>, overlay: string): Obstacle | undefined {
+function unlikeCpuObstacle(home: Home, job: Pick<Job, 'options'>, overlay: string): Obstacle | undefined {
+  const { isa } = job.options;
+  const member = isa && home.members().find((view) => view.overlay === overlay);
+  return (member && isaObstacle(isa, member)) ?? otherCpuObstacle(home, job, overlay);
+}
+
+function otherCpuObstacle(home: Home, { options }: Pick<Job, 'options'>, overlay: string): Obstacle | undefined {
   if (options.sameCpu !== true || overlay === home.self) return undefined;
   const all = home.members();
   const [own, member] = [home.self, overlay].map((address) => all.find((view) => view.overlay === address));

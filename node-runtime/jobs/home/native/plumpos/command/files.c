@@ -1,4 +1,4 @@
-/* Lists the executable and the script interpreters that a program needs, and finds out if they are 32-bit. */
+/* Lists the executable and the script interpreters that a program needs, and finds out which CPU they are for. */
 #define _GNU_SOURCE
 #include "files.h"
 
@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "isa-need.h"
 #include "native/exec.h"
 #include "native/io.h"
 
@@ -18,6 +19,7 @@ enum { LINE = 256, DEPTH = 5 }; /* the kernel's limits for the #! line and for n
 struct chain {
 	int is_i386;        /* the last file is a 32-bit x86 program */
 	char env[PATH_MAX]; /* the env(1) that starts an interpreter, or empty */
+	struct isa_need isa;
 };
 
 /* Reads the beginning of a file. The rest of `line` is zero, and all of it if the file cannot be read. */
@@ -71,6 +73,9 @@ static const char *describe_file(const char *name, char line[LINE], struct chain
 	read_start(real, line);
 	chain->is_i386 = is_i386(line);
 	char *shebang = script_line(line);
+	/* /bin/sh runs a script without #!. */
+	if (shebang == NULL)
+		isa_need_add(&chain->isa, memcmp(line, ELFMAG, SELFMAG) == 0 ? real : "/bin/sh");
 	const char *next = shebang == NULL ? NULL : strtok_r(shebang, " \t", &rest);
 	const char *slash = next == NULL ? NULL : strrchr(next, '/');
 	if (next == NULL || strcmp(slash == NULL ? next : slash + 1, "env") != 0)
@@ -92,4 +97,8 @@ void files_describe(const char *name, struct text *request)
 	}
 	if (chain.is_i386)
 		text_record(request, "i386=1");
+	if (*chain.env != 0)
+		isa_need_add(&chain.isa, chain.env);
+	if (chain.isa.level != 0)
+		text_record(request, "isa=x86-64-v%d %s", chain.isa.level, chain.isa.file);
 }
