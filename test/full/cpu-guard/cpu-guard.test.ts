@@ -35,6 +35,32 @@ test.serial('a locked job fails as a whole at such an instruction, and a deliber
   t.deepEqual(lines.slice(1), ['132', 'ud2 132: ', 'went on']);
 });
 
+test.serial('a marked program starts only on a CPU of its level', async (t) => {
+  const [refusal = '', ...lines] = await run(`plumpos run --on n1 ./loader-v3 2>&1 | head -n 1
+    plumpos run --on n1,n2 ./loader-v2; plumpos run --nomig --on n1 ./traces-static-v3`);
+  t.regex(refusal, /\/home\/alice\/loader-v3 needs x86-64-v3, and the CPU of n1 lacks avx2/);
+  t.deepEqual(lines, ['fine', 'fine']);
+});
+
+test.serial('a script comes home for a marked program or library, which all its processes can then load', async (t) => {
+  const lines = await run(`plumpos run --on n2 sh -c 'echo once; ./loader-v3'
+    plumpos run --on n1 env LD_PRELOAD=./v3.so ./loader
+    rm -f go ready; plumpos run --on n1 sh -c './loader ./v3.so wait & until [ -e ready ]; do sleep 0.3; done
+      ./loader ./v3.so; touch go; wait'; rm go ready`);
+  t.deepEqual(lines, ['once', 'fine', 'fine', 'fine', 'fine']);
+});
+
+test.serial('a locked job fails at a marked program, and goes on after a dlopen of a marked library', async (t) => {
+  const lines = await run(`for command in ./loader-v3 'LD_PRELOAD=./v3.so ./loader' './loader ./v3.so'; do
+    plumpos run --nomig --on n1 sh -c "$command; echo next" 2>&1; echo $?; done`);
+  t.regex(lines[0] ?? '', /loader-v3 needs x86-64-v3, and the job cannot come home \(.*locked.* --not n1$/);
+  t.regex(lines[2] ?? '', /v3\.so needs x86-64-v3, and the job cannot come home/);
+  t.deepEqual(
+    [lines[1], ...lines.slice(3)],
+    ['132', '132', './v3.so: CPU ISA level is lower than required', 'next', '0'],
+  );
+});
+
 test.serial('LZCNT keeps a job from a CPU without it, and gives the right result if it is loaded there', async (t) => {
   const [refusal = '', ...lines] = await run(`start lzcnt --home; move lzcnt n1; finish lzcnt
     start later-lzcnt --home; move later-lzcnt n1; finish later-lzcnt`);

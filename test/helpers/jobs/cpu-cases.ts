@@ -27,6 +27,11 @@ const BUILDS: Readonly<Record<string, readonly [string, Omit<CompileOptions, 'cw
   'counts-trailing': ['bit-counts', { flags: ['-DTRAILING'] }],
   'counts-table': ['bit-counts', { flags: ['-DWITH_TABLE'] }],
   'counts-sanitized': ['bit-counts', { sanitize: true }],
+  loader: ['loader'],
+  'loader-v2': ['loader', { linkFlags: ['-z', 'x86-64-v2'] }],
+  'loader-v3': ['loader', { linkFlags: ['-z', 'x86-64-v3'] }],
+  'traces-static-v3': ['traces', { isStatic: true, linkFlags: ['-z', 'x86-64-v3'] }],
+  'v3.so': ['tls', { isLibrary: true, linkFlags: ['-z', 'x86-64-v3'] }],
   ...Object.fromEntries(
     ['tls', 'lzcnt', 'avx', 'avx2'].map((name) => [
       `${name}.so`,

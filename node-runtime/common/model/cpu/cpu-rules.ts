@@ -1,6 +1,7 @@
 // The rules for a job that is adapted to an unlike CPU: which code keeps it from which target.
 // See docs/internals/cpus.md.
 import { type CpuFacts, isSameLayout, missingFeatures } from './cpu-compatibility.ts';
+import { hasIsaLevel, ISA_LEVELS } from './isa-level.ts';
 
 /** A member's CPU, or what a job has seen of CPUs. */
 export type Cpu = Pick<CpuFacts, 'cpuFlags' | 'xsave'>;
@@ -46,6 +47,9 @@ const TRAITS = {
   pku: 'contains RDPKRU or WRPKRU',
   rtm: 'contains RTM',
   other: 'contains AMX, AVX-VNNI or other recent instructions',
+  'x86-64-v2': 'needs x86-64-v2',
+  'x86-64-v3': 'needs x86-64-v3',
+  'x86-64-v4': 'needs x86-64-v4',
 } as const;
 
 export type CodeTrait = keyof typeof TRAITS;
@@ -171,7 +175,8 @@ export function guardingOn(
   const wanted = mathFlags?.filter((flag) => target.cpuFlags.includes(flag) || home.cpuFlags.includes(flag));
   const own = mathFlagsOf(target.cpuFlags);
   const libraries = mathLibrariesOf(wanted ? [...missingFeatures(wanted, own), ...missingFeatures(own, wanted)] : []);
-  const watched = [...new Set([...lacking.flatMap(traitsOfFeature), ...libraries])];
+  const levels = ISA_LEVELS.filter((level) => hasIsaLevel(home, level) && !hasIsaLevel(target, level));
+  const watched = [...new Set([...lacking.flatMap(traitsOfFeature), ...libraries, ...levels])];
   if (watched.length === 0) return undefined;
   const isStrict = lacking.some((flag) => seen.includes(flag));
   return { isStrict, watched, ...(wanted && libraries.length > 0 && { mathFlags: wanted }) };

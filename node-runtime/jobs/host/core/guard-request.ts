@@ -1,6 +1,7 @@
 // Describes this host and the target of a migration to `guard` (native/guard/request.h).
 import { CPU_FEATURES } from '../../../common/model/cpu/cpu-flags.ts';
 import { CODE_TRAITS, flagOfGlibcFeature, GLIBC_FEATURES, MATH_FEATURES } from '../../../common/model/cpu/cpu-rules.ts';
+import { ISA_LEVELS } from '../../../common/model/cpu/isa-level.ts';
 import type { Adaptation } from '../../../common/model/job/guest.ts';
 import type { JobSpec } from '../../../common/model/job/job-spec.ts';
 
@@ -11,7 +12,17 @@ const GLIBC_LEAVES = ['1.0', '7.0', '80000001.0', 'd.1', '80000007.0', '80000008
 const REGISTERS = ['eax', 'ebx', 'ecx', 'edx'];
 
 /** The traits that stand for no instruction, or for one that does not fault. */
-const NO_FAULT = new Set(['unknown', 'tracer', 'generated', 'libm', 'libmvec', 'cpuid', 'lzcnt', 'tzcnt']);
+const NO_FAULT = new Set([
+  'unknown',
+  'tracer',
+  'generated',
+  'libm',
+  'libmvec',
+  'cpuid',
+  'lzcnt',
+  'tzcnt',
+  ...ISA_LEVELS,
+]);
 
 /** An earlier release traced every process, and did not list the instructions that fault. It also had no `mathFlags`. */
 export function guardingIn({ guard, mathFlags }: Pick<JobSpec, 'guard' | 'mathFlags'>): JobSpec['guard'] {

@@ -68,6 +68,16 @@ static int refuse(const char *reason)
 	return -1;
 }
 
+/* Such a process has not asked any CPU yet. Patched trampolines would not fit the sizes that ld.so then computes. */
+static int is_at_loader_entry(const struct process *process)
+{
+	const struct mapping *loader = process_loader(process);
+	struct user_regs_struct regs;
+	Elf64_Ehdr header;
+	return loader != NULL && process_read(process, loader->start, &header, sizeof header) == 0 &&
+	       trace(PTRACE_GETREGS, process->pid, 0, &regs) == 0 && regs.rip == loader->start + header.e_entry;
+}
+
 static int adapt_process(const struct process *process, pid_t id)
 {
 	struct loader loader;
@@ -75,6 +85,8 @@ static int adapt_process(const struct process *process, pid_t id)
 	process_traits(process, check_trait);
 	if (is_final)
 		return -1;
+	if (is_at_loader_entry(process))
+		return 0;
 	is_final = loader_find(process, &loader) < 0;
 	if (is_final)
 		return refuse("its ld.so is not recognised");

@@ -315,7 +315,7 @@ void events_leave_stopped(void)
 {
 	EACH_THREAD (thread)
 		if (thread == thread_after(NULL, thread->process)) {
-			loads_restore(thread->tid);
+			loads_leave(thread->tid);
 			if (!thread->is_stopped)
 				stop_process_of(thread);
 		}

@@ -14,6 +14,7 @@
 #include "events.h"
 #include "holds.h"
 #include "ignored-signals.h"
+#include "levels.h"
 #include "lower.h"
 #include "native/clock.h"
 #include "opens.h"
@@ -22,7 +23,10 @@
 #include "state.h"
 
 /* The exit status of a child is FOUND with some of the other flags. */
-enum { NEEDS_TRACER = 2, USES_PTRACE = 4, HAS_OTHER_MATH = 8, IS_MATH = 16, FOUND = 64 };
+enum { NEEDS_TRACER = 2, USES_PTRACE = 4, HAS_OTHER_MATH = 8, IS_MATH = 16, IS_REFUSED = 32, FOUND = 64 };
+
+/* A child that returns IS_REFUSED has described the file in this shared memory. */
+static struct refused_file *refused;
 
 typedef int work_on(const struct process *process, uint64_t start, uint64_t end);
 
@@ -31,6 +35,8 @@ static int in_child(work_on *work, pid_t tid, uint64_t start, uint64_t end)
 {
 	struct process process;
 	int status = FOUND << 8;
+	if (refused == NULL)
+		refused = shared_memory(sizeof *refused);
 	pid_t child = process_open(&process, tid, process_memory(tid)) < 0 ? -2 : fork_unprivileged();
 	if (child == 0)
 		_exit(FOUND | work(&process, start, end));
@@ -42,13 +48,19 @@ static int in_child(work_on *work, pid_t tid, uint64_t start, uint64_t end)
 	return status >> 8;
 }
 
+static int is_portable(const struct process *process, const struct mapping *mapping)
+{
+	return is_mapped_from_distribution(process, mapping) &&
+	       !((request.watched & ISA_LEVELS) && (mapping_level(process, mapping) & request.watched));
+}
+
 static int check_code(const struct process *process, uint64_t start, uint64_t end)
 {
 	int found = tracer_mapping(process) != NULL ? USES_PTRACE : 0;
 	for (const struct mapping *its = process->mappings; its < process->mappings + process->count; its++) {
 		struct code code;
 		if (!its->is_executable || its->is_shared || its->inode == 0 || its->start >= end ||
-		    its->end <= start || is_glibc(its->path) || is_mapped_from_distribution(process, its))
+		    its->end <= start || is_glibc(its->path) || is_portable(process, its))
 			continue;
 		scan_mapping(process, its, opens_enough(), &code);
 		found |= (code.own & request.watched ? NEEDS_TRACER : 0) | (has_other_math(&code) ? HAS_OTHER_MATH : 0);
@@ -56,7 +68,23 @@ static int check_code(const struct process *process, uint64_t start, uint64_t en
 			bit_counts_insert(process, its, &code);
 		free(code.sites);
 	}
-	return found;
+	return found | (levels_find_refused(process, start, end, refused) ? IS_REFUSED : 0);
+}
+
+/* While a job is adapted, its levels stay raised, because a thread may have to leave ld.so to reach a safe point. */
+static int check_process(const struct process *process, uint64_t start, uint64_t end)
+{
+	if (!events_keep_all)
+		levels_lower(process);
+	return check_code(process, start, end);
+}
+
+static void hold_for_level(struct thread *thread)
+{
+	for (int trait = ISA_V2; trait <= ISA_V4; trait++)
+		if (refused->level == BIT(trait))
+			hold(thread, HELD_AT_START, refused->ends_program ? NEEDED : OPTIONAL, trait_name(trait),
+			     refused->at);
 }
 
 /* ld.so makes a part of a library read-only right after it has relocated it. */
@@ -76,22 +104,30 @@ static int restore(const struct process *process, uint64_t start, uint64_t end)
 	return 0;
 }
 
-void loads_restore(pid_t tid)
+static int leave(const struct process *process, uint64_t start, uint64_t end)
 {
-	if (bit_counts_are_used())
-		in_child(restore, tid, 0, 0);
+	levels_raise(process);
+	return bit_counts_are_used() ? restore(process, start, end) : 0;
+}
+
+void loads_leave(pid_t tid)
+{
+	if (bit_counts_are_used() || (request.watched & ISA_LEVELS))
+		in_child(leave, tid, 0, 0);
 }
 
 void loads_check_process(const struct thread *thread, int is_needed)
 {
 	struct user_regs_struct regs;
 	int is_64_bit = trace(PTRACE_GETREGS, thread->tid, 0, &regs) == 0 && regs.cs == CODE_SEGMENT_64;
-	int found = is_64_bit && !thread->is_init ? in_child(check_code, thread->tid, 0, UINT64_MAX) : 0;
+	int found = is_64_bit && !thread->is_init ? in_child(check_process, thread->tid, 0, UINT64_MAX) : 0;
 	EACH_THREAD_OF (each, thread->process) {
 		each->is_dismissed = each->is_init || !(is_needed || (found & NEEDS_TRACER));
 		each->uses_ptrace = (found & USES_PTRACE) != 0;
 		if ((found & HAS_OTHER_MATH) && process_is_unstarted(each->tid))
 			hold(each, HELD_AT_START, OPTIONAL, trait_name(LIBM), regs.rip);
+		if (found & IS_REFUSED)
+			hold_for_level(each);
 	}
 }
 
@@ -99,7 +135,8 @@ void loads_check_process(const struct thread *thread, int is_needed)
 static void give_way(pid_t tid, pid_t process)
 {
 	events_park(process);
-	loads_restore(tid);
+	if (bit_counts_are_used())
+		in_child(restore, tid, 0, 0);
 	events_detach(process);
 }
 
@@ -119,7 +156,10 @@ void loads_on_syscall(struct thread *thread, const struct user_regs_struct *regs
 	if (thread->is_mapping && number == SYS_mmap && (regs->rdx & PROT_EXEC)) {
 		thread->math_loads += thread->opens_math;
 		thread->opens_math = 0;
-		if (in_child(check_code, thread->tid, regs->rax, regs->rax + regs->rsi) & USES_PTRACE)
+		int found = in_child(check_code, thread->tid, regs->rax, regs->rax + regs->rsi);
+		if (found & IS_REFUSED)
+			hold_for_level(thread);
+		if (found & USES_PTRACE)
 			EACH_THREAD_OF (each, thread->process)
 				each->uses_ptrace = 1;
 	}

@@ -15,7 +15,7 @@ void loads_check_process(const struct thread *thread, int is_needed);
 /* The thread is at the entry or the exit of a system call. Entries of the table can move. */
 void loads_on_syscall(struct thread *thread, const struct user_regs_struct *regs);
 
-/* Takes the breakpoints out of a process. */
-void loads_restore(pid_t tid);
+/* Takes the breakpoints out of a process, and raises its levels (levels.h). */
+void loads_leave(pid_t tid);
 
 #endif

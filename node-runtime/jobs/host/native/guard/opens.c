@@ -134,11 +134,17 @@ static int needs_guard(const struct code *code)
 	return (code->own & request.watched) || has_other_math(code);
 }
 
+static int may_need_level(int fd)
+{
+	return (request.watched & ISA_LEVELS) && (scan_recall_level(fd) & request.watched);
+}
+
 /* This spares most starts of a user's program the fork and a real open. */
 static int is_known_harmless(int fd, const char *path)
 {
 	struct code code;
-	return !is_glibc(path) && !is_leak_checker(path) && scan_recall(fd, &code) && !needs_guard(&code);
+	return !is_glibc(path) && !is_leak_checker(path) && scan_recall(fd, &code) && !needs_guard(&code) &&
+	       !may_need_level(fd);
 }
 
 /* Returns the flags for the guard, or -1 if the file needs none. */
@@ -173,12 +179,18 @@ static void ask_guard(pid_t tid, int flags)
 	syscall(SYS_rt_tgsigqueueinfo, process, tid, SIGSTOP, &stop);
 }
 
-/* Returns the exit status of a child. The guard attaches to a dynamic program when ld.so opens its first file. */
-static int examine(const char *link, const char *path, pid_t tid, int is_exec, int earlier)
+/*
+ * Returns the exit status of a child. The guard attaches to a dynamic program when ld.so opens its first file. It holds
+ * a marked one in its exec, before ld.so has seen this CPU.
+ */
+static int examine(int fd, int is_trusted, const char *link, const char *path, pid_t tid, int is_exec, int earlier)
 {
 	struct code code = { 0 };
-	int flags = judge(link, path, tid, &code);
-	if (flags >= 0 && is_exec && (code.flags & CODE_USES_GLIBC_LOADER))
+	int is_marked = (request.watched & ISA_LEVELS) && (scan_level(fd) & request.watched);
+	int flags = judge(is_trusted && !is_marked ? "" : link, path, tid, &code);
+	if (is_marked && flags < 0 && !(code.flags & CODE_STATIC))
+		flags = 0;
+	if (flags >= 0 && !is_marked && is_exec && (code.flags & CODE_USES_GLIBC_LOADER))
 		return flags & LOADS_LZCNT ? STARTS_WITH_LZCNT : STARTS;
 	if (flags >= 0 || earlier != 0)
 		ask_guard(tid, (flags < 0 ? 0 : flags) | earlier | (is_exec ? LOADS_PROGRAM | LOADS_IN_EXEC : 0));
@@ -238,14 +250,17 @@ static void on_open(int fd, pid_t tid, int is_exec)
 	int earlier = take_start(tid, path);
 	int is_trusted = !(request.watched & math_library(path)) && !is_leak_checker(path) &&
 	                 is_distribution(path, 0) && fstat(fd, &file) == 0 && file.st_uid == 0;
-	if (is_trusted && start_count == 0 && fanotify_mark(group, ignore | MARK_EVICTABLE, EVENTS, fd, NULL) < 0 &&
+	int is_harmless =
+		is_trusted && !(((file.st_mode & S_IXUSR) || strstr(path, ".so") != NULL) && may_need_level(fd));
+	if (is_harmless && start_count == 0 && fanotify_mark(group, ignore | MARK_EVICTABLE, EVENTS, fd, NULL) < 0 &&
 	    errno == EINVAL)
 		fanotify_mark(group, ignore, EVENTS, fd, NULL);
-	if (earlier == 0 && (is_trusted || !(is_exec || is_opened_by_loader(tid, path)) || is_known_harmless(fd, path)))
+	if (earlier == 0 &&
+	    (is_harmless || !(is_exec || is_opened_by_loader(tid, path)) || is_known_harmless(fd, path)))
 		return answer(fd, FAN_ALLOW);
 	pid_t child = fd < MAX_DESCRIPTORS ? fork_unprivileged() : -1;
 	if (child == 0)
-		_exit(examine(is_trusted ? "" : link, path, tid, is_exec, earlier));
+		_exit(examine(fd, is_trusted, link, path, tid, is_exec, earlier));
 	if (child < 0)
 		return answer(fd, FAN_DENY);
 	examiners[fd] = (struct examiner){ child, is_exec ? (pid_t)thread_status(tid, "Tgid:", 10) : 0 };

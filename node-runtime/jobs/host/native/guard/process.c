@@ -101,6 +101,14 @@ uint64_t math_library(const char *path)
 	return is_named(path, "libm.so.6") ? BIT(LIBM) : is_named(path, "libmvec.so.1") ? BIT(LIBMVEC) : 0;
 }
 
+const struct mapping *process_loader(const struct process *process)
+{
+	for (size_t i = 0; i < process->count; i++)
+		if (is_named(process->mappings[i].path, LOADER_NAME))
+			return &process->mappings[i];
+	return NULL;
+}
+
 int is_glibc(const char *path)
 {
 	return is_named(path, LOADER_NAME) || is_named(path, LIBC_NAME) || math_library(path) != 0;

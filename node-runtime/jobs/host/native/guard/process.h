@@ -45,6 +45,9 @@ void *process_copy(const struct process *process, uint64_t at, uint64_t length);
 /* Returns NULL if nothing is mapped there. */
 const struct mapping *process_mapping_at(const struct process *process, uint64_t at);
 
+/* Returns the first mapping of glibc's ld.so, or NULL. */
+const struct mapping *process_loader(const struct process *process);
+
 /* Compares the file's name, without its directory and whether or not it was deleted. */
 int is_named(const char *path, const char *name);
 

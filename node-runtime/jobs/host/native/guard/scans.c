@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "native/extended-stat.h"
+#include "native/isa-mark.h"
 #include "native/tracing/continuation.h"
 
 /* Change the version together with the patterns, because the cache outlives an upgrade of a head. */
@@ -78,7 +79,7 @@ static void store(uint64_t key, const struct code *code)
 		end = table;
 	struct slot slot = { key, code->traits, code->own, (uint64_t)end, code->flags, code->site_count };
 	ssize_t bytes = (ssize_t)(code->site_count * sizeof *code->sites);
-	if (pwrite(cache, code->sites, (size_t)bytes, end) == bytes)
+	if (bytes == 0 || pwrite(cache, code->sites, (size_t)bytes, end) == bytes)
 		pwrite(cache, &slot, sizeof slot, place_of(key));
 }
 
@@ -121,6 +122,39 @@ int scan_recall(int fd, struct code *code)
 	return is_known;
 }
 
+/* A mark has a slot of its own, because the guard also reads it from files that it does not scan. */
+static uint64_t level_key_of(int fd)
+{
+	return -key_of(fd, 0);
+}
+
+uint64_t scan_recall_level(int fd)
+{
+	struct slot slot;
+	uint64_t key = level_key_of(fd);
+	lock_cache(F_RDLCK);
+	int is_known = find(key, &slot);
+	lock_cache(F_UNLCK);
+	return is_known ? slot.own : ISA_LEVELS;
+}
+
+uint64_t scan_level(int fd)
+{
+	char link[32];
+	struct isa_mark mark;
+	uint64_t key = level_key_of(fd), level = scan_recall_level(fd);
+	if (level != ISA_LEVELS)
+		return level;
+	snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+	if (isa_mark_read(link, &mark) < 0)
+		return 0;
+	level = mark.level == 0 ? 0 : BIT(ISA_V2 + mark.level - MIN_ISA_LEVEL);
+	lock_cache(F_WRLCK);
+	store(key, &(struct code){ .own = level });
+	lock_cache(F_UNLCK);
+	return level;
+}
+
 /* Returns -1 unless the mapping's path still leads to its file. */
 static int find_file(const struct process *process, const struct mapping *mapping, char path[PATH_MAX],
                      struct stat *file)
@@ -137,6 +171,18 @@ void scan_mapping(const struct process *process, const struct mapping *mapping, 
 	if (fd < 0 || scan_file(fd, enough, code) < 0)
 		code_read_memory(process->memory, mapping->start, mapping->end, mapping->offset, code);
 	close(fd);
+}
+
+uint64_t mapping_level(const struct process *process, const struct mapping *mapping)
+{
+	char path[PATH_MAX];
+	struct stat file;
+	int fd = find_file(process, mapping, path, &file) < 0 ? -1 : open(path, O_PATH);
+	if (fd < 0)
+		return 0;
+	uint64_t level = scan_level(fd);
+	close(fd);
+	return level;
 }
 
 static int starts_with(const char *text, const char *start)

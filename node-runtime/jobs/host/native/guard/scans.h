@@ -13,6 +13,16 @@ int scan_file(int fd, uint64_t enough, struct code *code);
 /* Returns whether the file, as it is now, has been scanned. It reads nothing of the file, and gives no sites. */
 int scan_recall(int fd, struct code *code);
 
+/* Returns the trait of the x86-64 level with which the file is marked, as a mask, or 0. An O_PATH descriptor will do.
+ */
+uint64_t scan_level(int fd);
+
+/* The same for a mapping. */
+uint64_t mapping_level(const struct process *process, const struct mapping *mapping);
+
+/* The same without reading the file. Returns all of ISA_LEVELS if its mark has not been read yet. */
+uint64_t scan_recall_level(int fd);
+
 /* Scans an executable mapping of a file. */
 void scan_mapping(const struct process *process, const struct mapping *mapping, uint64_t enough, struct code *code);
 

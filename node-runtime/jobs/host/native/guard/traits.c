@@ -4,10 +4,10 @@
 #include <string.h>
 
 static const char *const NAMES[TRAIT_COUNT] = {
-	"unknown", "tracer", "generated", "libm",  "libmvec", "xsave",  "cpuid", "lzcnt",  "tzcnt",
-	"ssse3",   "sse4",   "popcnt",    "movbe", "aes",     "rdrand", "vex",   "f16c",   "avx2",
-	"fma",     "bmi",    "avx512",    "sse4a", "3dnow",   "xop",    "fma4",  "clzero", "sha",
-	"adx",     "rdseed", "rdpid",     "clwb",  "gfni",    "vaes",   "pku",   "rtm",    "other",
+	"unknown", "tracer", "generated", "libm", "libmvec", "xsave",  "cpuid",     "lzcnt",     "tzcnt",     "ssse3",
+	"sse4",    "popcnt", "movbe",     "aes",  "rdrand",  "vex",    "f16c",      "avx2",      "fma",       "bmi",
+	"avx512",  "sse4a",  "3dnow",     "xop",  "fma4",    "clzero", "sha",       "adx",       "rdseed",    "rdpid",
+	"clwb",    "gfni",   "vaes",      "pku",  "rtm",     "other",  "x86-64-v2", "x86-64-v3", "x86-64-v4",
 };
 
 /* WIDE stands for VEX with 256 bits, and PLAIN for no prefix or 0x66. */

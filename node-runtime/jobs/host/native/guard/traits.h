@@ -10,7 +10,7 @@
 enum trait {
 	UNKNOWN, TRACER, GENERATED, LIBM, LIBMVEC, XSAVE, CPUID, LZCNT, TZCNT, SSSE3, SSE4, POPCNT, MOVBE, AES, RDRAND, AVX,
 	F16C, AVX2, FMA, BMI, AVX512, SSE4A, NOW3D, AMD_XOP, FMA4, CLZERO, SHA, ADX, RDSEED, RDPID, CLWB, GFNI, VAES, PKU, RTM,
-	OTHER, TRAIT_COUNT,
+	OTHER, ISA_V2, ISA_V3, ISA_V4, TRAIT_COUNT,
 	/* These only help to recognise TZCNT, which has the encoding of REP BSF. A build for a CPU with it has no GENERIC code. */
 	REP_BSF = TRAIT_COUNT, GENERIC
 };
@@ -19,6 +19,8 @@ enum trait {
 /* A CPU that lacks these instructions executes them as others, without a fault. */
 #define SILENT (BIT(LZCNT) | BIT(TZCNT))
 #define MATH_LIBRARIES (BIT(LIBM) | BIT(LIBMVEC))
+/* These stand for the mark of a file, and not for its code. */
+#define ISA_LEVELS (BIT(ISA_V2) | BIT(ISA_V3) | BIT(ISA_V4))
 
 const char *trait_name(int trait);
 

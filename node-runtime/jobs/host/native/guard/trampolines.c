@@ -89,13 +89,10 @@ static int search_code(const struct process *process, const struct mapping *mapp
 
 int loader_find(const struct process *process, struct loader *loader)
 {
-	const struct mapping *mapping = process->mappings, *end = mapping + process->count,
-			     *program = static_glibc(process);
+	const struct mapping *mapping = process_loader(process), *program = static_glibc(process);
 	struct object object;
 	*loader = (struct loader){ 0 };
-	while (mapping < end && !is_named(mapping->path, LOADER_NAME))
-		mapping++;
-	if (mapping == end && program == NULL)
+	if (mapping == NULL && program == NULL)
 		return 0;
 	if (program != NULL ? search_code(process, program, loader) < 0
 	                    : object_open(process, mapping, &object) < 0 ||
