@@ -1,5 +1,4 @@
 // The guard takes this machine's real CPU to lack x86-64-v3, and holds the programs that are marked with that level.
-// ld.so still sees the real CPU, so the part cpu-guard has the libraries that it would refuse.
 import test from 'ava';
 import { guardCases } from '../../../helpers/jobs/guard-cases.ts';
 
@@ -33,4 +32,27 @@ test.serial('a marked program of the distribution is held, also after the job ha
 
 test.serial('a mark that glibc accepts or does not test holds nothing', async (t) => {
   t.is(await run('loader-v2; traces-static-v3; loader ./v3.so', NO_V3), 'fine\nfine\nfine\n');
+});
+
+/** ld.so has seen the real CPU, so this sets its `isa_1`, which follows the last leaf and one word, to x86-64-v2. */
+const LOAD_ON_V2 = `python3 -c "import ctypes, os
+leaf = ctypes.CDLL(None).__x86_get_cpuid_feature_leaf; leaf.restype = ctypes.c_size_t
+count = next(n for n in range(99) if leaf(n) != leaf(0) + 32 * n)
+os.pwrite(os.open('/proc/self/mem', os.O_RDWR), bytes([3]), leaf(0) + 32 * count + 4)
+try: ctypes.CDLL('./v3.so'); print('loaded')
+except OSError as error: print(error)"`;
+
+test.serial('a dlopen of a marked library succeeds at home, and fails if the job cannot leave', async (t) => {
+  const hold = { ...HOLD, urgency: 'optional', file: `${bin}/v3.so` };
+  for (const next of [undefined, NO_V3]) {
+    await using job = await start(LOAD_ON_V2, NO_V3);
+    t.deepEqual(await job.hold(), hold);
+    await job.release();
+    await job.resume(next);
+    if (next !== undefined) {
+      t.deepEqual(await job.hold(), hold);
+      job.signalGuard('SIGUSR2');
+    }
+    t.is(await job.output(), next === undefined ? 'loaded\n' : './v3.so: CPU ISA level is lower than required\n');
+  }
 });
