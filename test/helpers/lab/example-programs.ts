@@ -20,15 +20,19 @@ export function examplePrograms(): Promise<string> {
   return packedPrograms(PACKAGES, ALTERNATIVES);
 }
 
-/** Returns the path of a cached .tar.zst whose names are relative to `/`. */
+/**
+ * Returns the path of a cached .tar.zst whose names are relative to `/`.
+ * @param unused matches the dependencies to leave out
+ */
 export async function packedPrograms(
   packages: readonly string[],
   alternatives: readonly string[] = [],
+  unused = UNUSED_PACKAGES,
 ): Promise<string> {
   const supplies = await openSupplies({ env: process.env, signal: AbortSignal.timeout(600_000), notice: () => {} });
   const installed = new Set((await resolveOnce(supplies, HEAD_PACKAGES)).map(({ name }) => name));
   const all = await resolveOnce(supplies, packages);
-  const needed = all.filter(({ name }) => !installed.has(name) && !UNUSED_PACKAGES.test(name));
+  const needed = all.filter(({ name }) => !installed.has(name) && !unused.test(name));
   const inputs = { packages: needed.map(({ hash }) => hash), UNUSED_FILES, alternatives };
   const { folder } = await supplies.cache.result('example-programs', inputs, async (out) => {
     const root = path.join(out, 'root');
