@@ -1,0 +1,5 @@
+// Programs of chemistry and biology behave as docs/applications.md says.
+import { testApplications } from '../../helpers/applications/application-tests.ts';
+import { MOLECULAR } from '../../helpers/applications/molecular.ts';
+
+testApplications(MOLECULAR);

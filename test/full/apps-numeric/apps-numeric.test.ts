@@ -1,0 +1,5 @@
+// Programs for numerics and data analysis behave as docs/applications.md says.
+import { testApplications } from '../../helpers/applications/application-tests.ts';
+import { NUMERIC } from '../../helpers/applications/numeric.ts';
+
+testApplications(NUMERIC);
