@@ -74,6 +74,7 @@ export const TOOLS: readonly Application[] = [
     command: 'soffice "-env:UserInstallation=file://$HOME/profile$I" --headless --convert-to pdf $I.txt',
     isReady: '[ -e ".~lock.$I.pdf#" ]',
     result: "[ -s $I.pdf ]; grep -avE 'Date|^/ID|^<[0-9A-F]{32}>|^/DocChecksum' $I.pdf | cksum",
+    cannotCapture: { kinds: ['socket-unconnected'], summary: 'a listening socket' },
   },
   {
     name: 'bubblewrap',
