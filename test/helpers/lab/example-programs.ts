@@ -48,6 +48,7 @@ export async function packedPrograms(
 
 export async function installPrograms(lab: LabUnderTest, tarball: string): Promise<void> {
   await lab.ok('copy', tarball, 'head:/root/programs.tar.zst');
-  const unpack = 'tar -x --keep-directory-symlink --skip-old-files -C / -f /root/programs.tar.zst; rm /root/*.zst';
+  // Without -P, tar defers links with '..' and then checks their directories' inode numbers, which an overlay can change.
+  const unpack = 'tar -xP --keep-directory-symlink --skip-old-files -C / -f /root/programs.tar.zst; rm /root/*.zst';
   await lab.on('head', 'sh', '-ec', `${unpack}; ldconfig`);
 }
