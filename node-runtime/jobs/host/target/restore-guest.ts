@@ -27,6 +27,7 @@ import { tasksOf, untilStopped } from '../tasks/guest-tasks.ts';
 import { trialPaths } from './trial-paths.ts';
 import { useSpares } from '../files/spare-files.ts';
 import { withMasks } from '../../../system/criu/wire/masks.ts';
+import { withoutPolledFiles } from '../../../system/criu/wire/polled-files.ts';
 
 const RESTORE_TIMEOUT_MS = 120_000;
 const POLL_INTERVAL_MS = 50;
@@ -89,6 +90,7 @@ async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promis
   repairMounts(paths.images, spec);
   checkGuestImages(guest, spec);
   repairFiles(`${paths.images}/files.img`);
+  if (guest.isTrial) dropPolledFiles(paths.images);
   await useSpares(guest, spec, dump);
   cgroup.make(guest.limits);
   await cgroup.boosted(guest.limits, () => runCriu(guest, spec));
@@ -163,6 +165,12 @@ function repairMounts(images: string, { mounts }: JobSpec): void {
 function repairFiles(file: string): void {
   const image = readFileSync(file);
   if (rearmTimers(image) + forgetSizes(image) > 0) writeFileSync(file, image);
+}
+
+function dropPolledFiles(images: string): void {
+  const read = (name: string) => readFileSync(`${images}/${name}`);
+  const tables = readdirSync(images).filter((name) => name.startsWith('fdinfo-'));
+  writeFileSync(`${images}/files.img`, withoutPolledFiles(read('files.img'), tables.map(read)));
 }
 
 /** The `go` step: connects the guest's network and byte stream, and continues its tasks. */
