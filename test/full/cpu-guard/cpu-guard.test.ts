@@ -50,15 +50,10 @@ test.serial('a script comes home for a marked program or library, which all its 
   t.deepEqual(lines, ['once', 'fine', 'fine', 'fine', 'fine']);
 });
 
-test.serial('a locked job fails at a marked program, and goes on after a dlopen of a marked library', async (t) => {
-  const lines = await run(`for command in ./loader-v3 'LD_PRELOAD=./v3.so ./loader' './loader ./v3.so'; do
-    plumpos run --nomig --on n1 sh -c "$command; echo next" 2>&1; echo $?; done`);
-  t.regex(lines[0] ?? '', /loader-v3 needs x86-64-v3, and the job cannot come home \(.*locked.* --not n1$/);
-  t.regex(lines[2] ?? '', /v3\.so needs x86-64-v3, and the job cannot come home/);
-  t.deepEqual(
-    [lines[1], ...lines.slice(3)],
-    ['132', '132', './v3.so: CPU ISA level is lower than required', 'next', '0'],
-  );
+test.serial("a locked job gets glibc's error for a marked file, and can fall back to another one", async (t) => {
+  const lines = await run(`plumpos run --nomig --on n1 sh -c './loader-v3 || ./loader; ./loader ./v3.so' 2>&1`);
+  const error = 'CPU ISA level is lower than required';
+  t.deepEqual(lines, [`./loader-v3: ${error}`, 'fine', `./v3.so: ${error}`]);
 });
 
 test.serial('LZCNT keeps a job from a CPU without it, and gives the right result if it is loaded there', async (t) => {

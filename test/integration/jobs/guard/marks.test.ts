@@ -4,7 +4,7 @@ import { guardCases } from '../../../helpers/jobs/guard-cases.ts';
 
 const { bin, start, run } = await guardCases();
 const NO_V3 = { isStrict: false, watched: ['x86-64-v3', 'x86-64-v4'] } as const;
-const HOLD = { urgency: 'needed', reason: 'x86-64-v3', file: `${bin}/loader-v3` };
+const HOLD = { urgency: 'optional', reason: 'x86-64-v3', file: `${bin}/loader-v3` };
 
 test.serial('a marked program is held again after a failed move, and runs once after a good one', async (t) => {
   await using job = await start('echo first; loader-v3; echo $?', NO_V3);
@@ -43,7 +43,7 @@ try: ctypes.CDLL('./v3.so'); print('loaded')
 except OSError as error: print(error)"`;
 
 test.serial('a dlopen of a marked library succeeds at home, and fails if the job cannot leave', async (t) => {
-  const hold = { ...HOLD, urgency: 'optional', file: `${bin}/v3.so` };
+  const hold = { ...HOLD, file: `${bin}/v3.so` };
   for (const next of [undefined, NO_V3]) {
     await using job = await start(LOAD_ON_V2, NO_V3);
     t.deepEqual(await job.hold(), hold);

@@ -2,7 +2,6 @@
 import { messageOf, PlumpError } from '../../../../common/base/errors.ts';
 import { currentRef, type Job } from '../../../job/core/job.ts';
 import { cpuKind, findingText } from '../../../../common/model/cpu/cpu-rules.ts';
-import { ISA_LEVELS } from '../../../../common/model/cpu/isa-level.ts';
 import { criuTrouble } from '../../../../common/model/member/criu-trouble.ts';
 import type { GuestView, Hold } from '../../../../common/model/job/guest.ts';
 import { obstaclesOf } from '../../../../common/model/obstacles/refusal.ts';
@@ -92,12 +91,9 @@ export class Rescue implements JobHook {
 
   /** Ends all processes, because a script would ignore the death of one, and could end with 0. */
   #fail(job: Job, hold: Hold, obstacle: string): Promise<void> {
-    const { ending, members, liveness } = this.#home;
+    const { ending, members } = this.#home;
     const cause = `${causeOf(hold)}, and the job cannot come home (${obstacle})`.slice(0, MAX_CAUSE_LENGTH);
-    const name = liveness.name(job.host);
-    const advice = ISA_LEVELS.some((level) => level === hold.reason)
-      ? `the CPU of ${name} is too old, so run the job with --not ${name}`
-      : sigillAdvice(job, SIGILL_STATUS, members());
+    const advice = sigillAdvice(job, SIGILL_STATUS, members());
     return ending.end(job, { status: SIGILL_STATUS, text: advice === undefined ? cause : `${cause}: ${advice}` });
   }
 

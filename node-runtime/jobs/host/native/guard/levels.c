@@ -27,13 +27,6 @@ static uint64_t read_levels(const struct process *process, uint32_t *value)
 	return levels <= ALL_LEVELS && (levels & (levels + 1)) == 0 ? at : 0;
 }
 
-/* ld.so makes `isa_1` read-only before the program runs. For ldd, which tests no level, ld.so itself is the program. */
-static int is_starting(const struct process *process, uint64_t levels_at)
-{
-	const struct mapping *mapping = process_mapping_at(process, levels_at);
-	return mapping != NULL && mapping->is_writable && process_auxiliary(process->pid, AT_BASE) != 0;
-}
-
 int levels_find_refused(const struct process *process, uint64_t start, uint64_t end, struct refused_file *file)
 {
 	if (!(request.watched & ISA_LEVELS))
@@ -46,7 +39,7 @@ int levels_find_refused(const struct process *process, uint64_t start, uint64_t 
 		uint64_t levels_at = level == 0 ? 0 : read_levels(process, &accepted);
 		if (levels_at == 0 || (accepted & bits_of(level)))
 			continue;
-		*file = (struct refused_file){ its->start, level, is_starting(process, levels_at) };
+		*file = (struct refused_file){ its->start, level };
 		return 1;
 	}
 	return 0;

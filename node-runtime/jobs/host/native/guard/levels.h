@@ -5,9 +5,8 @@
 #include "process.h"
 
 struct refused_file {
-	uint64_t at;      /* an address at which it is mapped */
-	uint64_t level;   /* its trait, as a mask */
-	int ends_program; /* Otherwise only a dlopen would fail, which the program may expect. */
+	uint64_t at;    /* an address at which it is mapped */
+	uint64_t level; /* its trait, as a mask */
 };
 
 /* Returns whether such a file has code between these addresses. */

@@ -79,12 +79,12 @@ static int check_process(const struct process *process, uint64_t start, uint64_t
 	return check_code(process, start, end);
 }
 
+/* If the job cannot move, glibc refuses the file with its own message, and the job may have a fallback. */
 static void hold_for_level(struct thread *thread)
 {
 	for (int trait = ISA_V2; trait <= ISA_V4; trait++)
 		if (refused->level == BIT(trait))
-			hold(thread, HELD_AT_START, refused->ends_program ? NEEDED : OPTIONAL, trait_name(trait),
-			     refused->at);
+			hold(thread, HELD_AT_START, OPTIONAL, trait_name(trait), refused->at);
 }
 
 /* ld.so makes a part of a library read-only right after it has relocated it. */
