@@ -77,7 +77,7 @@ test.serial('the target hides a file of /proc for which the source had no mask',
   const job = sh(`plumpos run --home sh -c '${script}'`);
   await sh.until('grep -c . pid', '1');
   const unmask = `for task in /proc/[0-9]*; do
-  ! grep -qs '^NSpid:.*[0-9][[:space:]]${await sh('cat pid')}$' $task/status || nsenter -m -t \${task#/proc/} umount -v /proc/swaps
+  ! grep -qs '^NSpid:.*[0-9][[:space:]]${await sh('cat pid')}$' $task/status || nsenter -m -p -t \${task#/proc/} umount -v /proc/swaps
 done 2>&1`;
   t.regex(await lab.on('head', 'sh', '-c', unmask), /unmounted/);
   await sh('plumpos migrate $(cat pid) n1 && plumpos migrate $(cat pid) n2; status=$?; touch stop; exit $status');
