@@ -57,13 +57,21 @@ until plumpos ps | grep -q running || ! kill -0 $!; do sleep 0.1; done; ${probe}
     const steps = `${SAVE}; rm -r /tmp/statistics; plumpos resume $id 2>>err & job=$!
 until plumpos ps | grep -q running || ! kill -0 $job; do sleep 0.1; done; move n1 2>/dev/null; move n2`;
     const start = `mkdir /tmp/statistics; ${STARTS[where]}`;
-    t.regex(await whileWaiting(start, 'mapped_lock bsd /tmp/statistics/f', steps), /^status 75\nchecked/);
+    t.regex(await whileWaiting(start, 'mapped_lock bsd /tmp/statistics/PID', steps), /^status 75\nchecked/);
   });
 }
 
-test.serial('a job does not resume without its locked file outside /tmp', async (t) => {
-  const steps = `${SAVE}; mv f g; touch stop; plumpos resume $id; plumpos checkpoint --remove $id`;
-  t.regex(await whileWaiting(STARTS['on a node'], 'mapped_lock bsd f', steps), /\/f was deleted or renamed since/);
+test.serial('a job does not resume without a locked file that may be its result', async (t) => {
+  const steps = `${SAVE}; mv ${LOCKED} result; touch stop; plumpos resume $id; plumpos checkpoint --remove $id`;
+  t.regex(
+    await whileWaiting(STARTS['on a node'], `mapped_lock bsd ${LOCKED}`, steps),
+    /\/locked.\d+ was deleted or renamed since/,
+  );
+});
+
+test.serial('a job is not stopped at a checkpoint if a mapping holds its lock on a system file', async (t) => {
+  const output = await whileWaiting(STARTS['on a node'], 'system_lock', 'plumpos checkpoint --stop $job');
+  t.regex(output, /holds a lock on a file for which it has no descriptor.*checked$/s);
 });
 
 test.serial('a job moves and is saved with pidfds of its children, and with a file in an epoll set', async (t) => {

@@ -8,6 +8,7 @@
 
 #include "../control.h"
 #include "../process.h"
+#include "cache/host-cache.h"
 #include "holders.h"
 #include "ranges.h"
 
@@ -30,7 +31,8 @@ static void describe(struct holder *holder, const struct fuse_file_lock *range, 
 int handover_list(struct node *node, uint64_t handle, struct homefs_lock *lock)
 {
 	uint32_t index = 0;
-	if (holders_have_database(node))
+	/* A host opens system files by itself, so the next server would not learn when their mappings end. */
+	if (holders_have_database(node) || (lock->job != 0 && node->cache->is_system))
 		return -EBUSY;
 	LIST_EACH (link, &node->lock_holders) {
 		struct holder *holder = LIST_ITEM(link, struct holder, link);

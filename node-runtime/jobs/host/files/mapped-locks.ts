@@ -1,6 +1,8 @@
 // The locks that only a guest's mappings hold, and that no file server knows. CRIU would drop them silently.
+import { stat } from 'node:fs/promises';
 import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import type { QuiesceRecord } from '../../../common/model/job/guest.ts';
+import { linkOf } from '../../../common/model/job/mapping.ts';
 import { Guest } from '../guest.ts';
 import { findMappedLocks, type MappedLock } from '../../../system/linux/process/mapped-locks.ts';
 import { mapTasks } from '../tasks/map-tasks.ts';
@@ -27,10 +29,15 @@ export async function readMappedLocks(guest: Guest): Promise<QuiesceRecord['lock
 }
 
 export async function mappedLockObstacles(guest: Guest): Promise<Obstacle[]> {
-  return (await locksOf(guest)).flatMap(({ mapping: { name: path }, isWrite, isAwaited, isUncertain }) => {
-    if (isUncertain || MEMORY_FILE.test(path)) return obstacle('mapped-lock', { path });
-    return isWrite && isAwaited ? obstacle('awaited-lock', { path }) : [];
-  });
+  return (await Promise.all((await locksOf(guest)).map(obstaclesOfLock))).flat();
+}
+
+/** A host opens the system's files by itself, so home would not learn when such a mapping ends. */
+async function obstaclesOfLock({ pid, mapping, isWrite, isAwaited, isUncertain }: MappedLock): Promise<Obstacle[]> {
+  const { name: path } = mapping;
+  const file = await stat(`/proc/${pid}/${linkOf(mapping)}`).catch(() => undefined);
+  if (isUncertain || MEMORY_FILE.test(path) || file?.uid === 0) return [obstacle('mapped-lock', { path })];
+  return isWrite && isAwaited ? [obstacle('awaited-lock', { path })] : [];
 }
 
 /** Programs, libraries and /usr are left out, so that most jobs need no search during their pause. */

@@ -5,6 +5,7 @@ import { readFile, stat } from 'node:fs/promises';
 import type { DumpRecord } from '../../../common/model/job/guest.ts';
 import type { JobSpec } from '../../../common/model/job/job-spec.ts';
 import { linkOf } from '../../../common/model/job/mapping.ts';
+import { isProcessFile } from '../../../common/guesses/process-files.ts';
 import { Guest } from '../guest.ts';
 import { checkFileAccess } from '../../../system/linux/files/access-check.ts';
 import { fileNames, ghostImage, withGhost, withNames } from '../../../system/criu/wire/ghost-names.ts';
@@ -31,6 +32,7 @@ export async function withSpares(guest: Guest, dump: DumpRecord): Promise<DumpRe
     const hostPid = tasksOf(guest).find(({ pid }) => pid === inside)?.hostPid ?? 0;
     const mapping = (await readMappings(hostPid, 'maps')).find(({ start }) => start === BigInt(address));
     if (mapping === undefined || !isTemporary(mapping.name) || spares.includes(mapping.name)) continue;
+    if (!isProcessFile(mapping.name, inside)) continue;
     const link = `/proc/${hostPid}/${linkOf(mapping)}`;
     const state = await stat(link);
     if (state.size > MAX_BYTES || state.nlink !== 1 || state.uid !== guest.spec.user.uid) continue;
