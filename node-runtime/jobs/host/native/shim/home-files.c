@@ -107,9 +107,7 @@ int home_files_settle(char **args)
 		return 0;
 	if (home_locks_list(job.id, args + 2, job.lock_holders) == job.lock_holders)
 		return 0;
-	fputs("it has a database open in WAL mode, or holds a lock on a file for which it has no descriptor or "
-	      "mapping\n",
-	      stderr);
+	fputs("it has a database open in WAL mode, or holds a lock on a file for which it has no descriptor\n", stderr);
 	return 1;
 }
 
