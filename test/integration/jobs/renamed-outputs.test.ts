@@ -31,7 +31,7 @@ async function saved(t: ExecutionContext, { name = 'f.part', before = '', held =
     uid: user.uid,
     bytes: 1,
     files: 1,
-    checkpoint: { id: '5f3a09c2', spec: job.spec, ...record } as Checkpoint,
+    checkpoint: { id: '5f3a09c2', spec: job.spec, dump: {}, ...record } as Checkpoint,
   };
   const amend = async (_key: unknown, facts: object) => void (entry.checkpoint = { ...entry.checkpoint, ...facts });
   const refusal = async () => (await changedFile(files, entry.checkpoint))?.replaceAll(`${cwd}/`, '');

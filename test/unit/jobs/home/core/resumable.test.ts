@@ -11,7 +11,7 @@ const STATES = {
   '/fails': () => Promise.reject(new Error('no answer')),
   '/hangs': () => new Promise(() => {}),
 };
-const holding = (path: string, as = 'files') => ({ checkpoint: { spec: {}, [as]: [{ path, ...FILE }] } });
+const holding = (path: string, as = 'files') => ({ checkpoint: { spec: {}, dump: {}, [as]: [{ path, ...FILE }] } });
 
 async function verdicts(entries: readonly object[], pid?: number) {
   const room = new MoveRoom();

@@ -26,7 +26,7 @@ function filesWith(changes: Record<string, Partial<FileState & { sum: string }> 
   };
 }
 
-const saved = { id: '5f3a09c2', spec: JOB.spec, ...(await saveFiles(filesWith(), JOB, HELD)) } as Checkpoint;
+const saved = { id: '5f3a09c2', spec: JOB.spec, dump: {}, ...(await saveFiles(filesWith(), JOB, HELD)) } as Checkpoint;
 
 test('a resume is refused with the name of a file that is another one, has shrunk, or is changed code', async (t) => {
   const refuses = async (changes: Parameters<typeof filesWith>[0], message: RegExp) =>
