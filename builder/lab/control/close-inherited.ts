@@ -1,6 +1,6 @@
 // Keeps the descriptors of whoever has started a lab away from its machines.
 
-import { closeSync, existsSync, readdirSync, readFileSync } from 'node:fs';
+import { closeSync, readdirSync, readFileSync } from 'node:fs';
 
 /** The standard streams and the channel to the parent. */
 const OWN_DESCRIPTORS = 4;
@@ -11,11 +11,16 @@ const O_CLOEXEC = 0o2000000;
  * the jobs of a native lab, where a stray pipe prevents a checkpoint.
  */
 export function closeInherited(): void {
-  for (const fd of readdirSync('/proc/self/fdinfo').map(Number)) {
-    const file = `/proc/self/fdinfo/${fd}`;
-    // The listing includes the descriptor through which it was read.
-    if (fd < OWN_DESCRIPTORS || !existsSync(file)) continue;
-    const [, flags = ''] = /^flags:\s*(\d+)/m.exec(readFileSync(file, 'latin1')) ?? [];
-    if ((Number.parseInt(flags, 8) & O_CLOEXEC) === 0) closeSync(fd);
+  for (const fd of readdirSync('/proc/self/fdinfo').map(Number))
+    if (fd >= OWN_DESCRIPTORS && isInheritable(fd)) closeSync(fd);
+}
+
+function isInheritable(fd: number): boolean {
+  try {
+    const [, flags = ''] = /^flags:\s*(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${fd}`, 'latin1')) ?? [];
+    return (Number.parseInt(flags, 8) & O_CLOEXEC) === 0;
+  } catch {
+    // It was the descriptor of the listing, or another thread has closed it since.
+    return false;
   }
 }

@@ -2,13 +2,15 @@
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, mkdirSync, openSync } from 'node:fs';
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { PlumpError } from '#runtime/common/base/errors.ts';
 import { cacheFolder } from '../../cache/cache-folder.ts';
 import { decodeError } from './control-client.ts';
 import type { LabSettings } from './lab-settings.ts';
 import type { MachineView } from './room-answers.ts';
+
+const LOG_LINES = 20;
 
 /** A message from the lab process to its parent. */
 export type LabMessage =
@@ -69,8 +71,11 @@ async function untilReady(
     else if ('ready' in message) ready.resolve(message.ready);
     else ready.reject(decodeError(message.error));
   });
-  child.on('exit', () =>
-    ready.reject(new PlumpError('PLUMP_LAB', 'the lab process exited unexpectedly', { hint: `see ${log}` })),
-  );
+  child.on('close', (status, signal) => {
+    // The next lab of this name overwrites the log.
+    const lines = existsSync(log) ? readFileSync(log, 'utf8').trim().split('\n').slice(-LOG_LINES) : [];
+    const text = [`the lab process exited unexpectedly with ${signal ?? status}`, ...lines].join('\n');
+    ready.reject(new PlumpError('PLUMP_LAB', text.trim(), { hint: `see ${log}` }));
+  });
   return await ready.promise;
 }
