@@ -42,7 +42,10 @@ while not os.path.exists("started"): time.sleep(0.02)`;
 });
 
 test.serial('ps --all --why lists ordinary processes with their reasons, and plain ps does not', async (t) => {
-  using plain = await PlainProcess.start(rig, `${countAfter('s = socket.socket()')} >/dev/null`);
+  using plain = await PlainProcess.start(
+    rig,
+    `${countAfter('s = socket.socket(); s.bind(("127.0.0.1", 0))')} >/dev/null`,
+  );
   using other = await PlainProcess.start(rig, 'python3 count.py >/dev/null', OTHER);
   t.regex(
     await plumpos('ps --all --why'),
