@@ -76,6 +76,7 @@ const ARGUMENTS: Readonly<Record<Exclude<keyof typeof HOST_CALLS, 'list'>, reado
   reserve: [want],
   start: [jobSpec({ user: { uid: 0, gid: 0, groups: [] } }), TOKEN],
   cantmove: [],
+  libraries: [],
   prepare: [jobSpec()],
   link: [target],
   precopy: [target],
