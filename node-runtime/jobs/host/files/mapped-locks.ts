@@ -13,7 +13,7 @@ import { readTask } from '../../../system/linux/process/task-facts.ts';
 const QUEUE_TICKET = '0:0';
 const MEMORY_FILE = /^\/(dev\/(shm|scratch)\/|memfd:)/;
 
-/** Lists them for a stopped guest that has not left its home's own file systems yet. */
+/** Lists the mapped locks of a stopped guest that does not use homefs. */
 export async function readMappedLocks(guest: Guest): Promise<QuiesceRecord['locks']> {
   const locks = guest.spec.files === undefined ? await locksOf(guest) : [];
   return locks.map(({ pid, mapping, isFlock, isWrite, start, end }) => ({

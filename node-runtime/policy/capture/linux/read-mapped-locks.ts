@@ -1,4 +1,4 @@
-// Gives each lock that only a mapping holds a descriptor, so that a capture passes it on like any other.
+// Adds a temporary descriptor for each mapped lock, so that a capture transfers it like any other lock.
 import { stat } from 'node:fs/promises';
 import { obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import { inodeOf, linkOf } from '../../../common/model/job/mapping.ts';

@@ -1,4 +1,4 @@
-// Decides when the silence of a host loses its jobs. See docs/internals/lost-members.md.
+// Decides when home gives up the jobs on a silent host. See docs/internals/lost-members.md.
 import { durationText } from '../../../../common/base/duration.ts';
 import { messageOf } from '../../../../common/base/errors.ts';
 import { userKey } from '../../../../common/model/job/job-spec.ts';
