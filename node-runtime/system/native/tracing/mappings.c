@@ -15,7 +15,6 @@ int mapping_next(char **text, struct mapping *mapping)
 	if (sscanf(line, "%lx-%lx %4c %lx %*s %lu %n", &mapping->start, &mapping->end, rights, &mapping->offset,
 	           &mapping->inode, &used) != 5)
 		return -1;
-	mapping->is_writable = rights[1] == 'w';
 	mapping->is_executable = rights[2] == 'x';
 	mapping->is_shared = rights[3] == 's';
 	mapping->path = line + used;

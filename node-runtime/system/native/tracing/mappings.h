@@ -8,7 +8,7 @@
 
 struct mapping {
 	uint64_t start, end, offset, inode;
-	int is_writable, is_executable, is_shared;
+	int is_executable, is_shared;
 	const char *path;
 };
 
