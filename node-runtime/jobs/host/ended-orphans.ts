@@ -5,6 +5,7 @@ import { PATHS } from '../../common/model/paths.ts';
 import { list, text, tuple } from '../../common/base/decoder.ts';
 import { messageOf } from '../../common/base/errors.ts';
 import { readState, saveState } from '../../system/linux/files/state-file.ts';
+import { guestKey } from './core/host-request-guard.ts';
 
 const FILE = `${PATHS.run}/ended-orphans.json`;
 const MAX_REMEMBERED = 4096;
@@ -19,13 +20,13 @@ export class EndedOrphans {
   }
 
   causeOf(ref: GuestRef): string | undefined {
-    return this.#causes.get(keyOf(ref));
+    return this.#causes.get(guestKey(ref));
   }
 
   /** The first cause stays. */
   add(ref: GuestRef, cause: string): void {
-    if (this.#causes.has(keyOf(ref))) return;
-    this.#causes.set(keyOf(ref), cause);
+    if (this.#causes.has(guestKey(ref))) return;
+    this.#causes.set(guestKey(ref), cause);
     for (const key of [...this.#causes.keys()].slice(0, -MAX_REMEMBERED)) this.#causes.delete(key);
     try {
       saveState(FILE, [...this.#causes]);
@@ -33,8 +34,4 @@ export class EndedOrphans {
       this.#log.warn('cannot save why a guest was ended', { error: messageOf(error) });
     }
   }
-}
-
-function keyOf({ home, id, generation }: GuestRef): string {
-  return `${home} ${id} ${generation}`;
 }

@@ -37,14 +37,14 @@ export class HostRequestGuard {
     };
     const ifNotDiscarded = <T>(ref: GuestRef, action: () => Promise<T>) =>
       ifOwner(ref, async () => {
-        if (this.#discarded.has(keyOf(ref))) throw discardedError(ref);
+        if (this.#discarded.has(guestKey(ref))) throw discardedError(ref);
         return action();
       });
     const ifNotAborted = <T>(ref: GuestRef, move: number, action: () => Promise<T>) =>
       ifNotDiscarded(ref, async () => {
-        if (move <= (this.#aborted.get(keyOf(ref)) ?? 0)) throw migrationEndedError(ref, move);
+        if (move <= (this.#aborted.get(guestKey(ref)) ?? 0)) throw migrationEndedError(ref, move);
         evictOldest(this.#begun);
-        this.#begun.set(keyOf(ref), move);
+        this.#begun.set(guestKey(ref), move);
         return action();
       });
     // The check is repeated at `restore`: the migration can still abort, and the guest would die with a leaving host.
@@ -89,33 +89,33 @@ export class HostRequestGuard {
    * elsewhere, so neither a delayed request nor one after the guest's removal may create a guest.
    */
   #reserveOnce(ref: GuestRef, reserve: (() => Promise<void>) | undefined): Promise<void> | undefined {
-    const key = keyOf(ref);
+    const key = guestKey(ref);
     if (this.#lanes.has(key)) this.#lanes.set(key, this.#lanes.get(key) ?? reserve?.() ?? Promise.resolve());
     return this.#lanes.get(key);
   }
 
   async #resume(ref: GuestRef, move: number): Promise<void> {
     // A delayed abort must not resume a guest that is already in a later migration.
-    if (move < (this.#begun.get(keyOf(ref)) ?? 0)) throw migrationEndedError(ref, move);
+    if (move < (this.#begun.get(guestKey(ref)) ?? 0)) throw migrationEndedError(ref, move);
     evictOldest(this.#aborted);
-    this.#aborted.set(keyOf(ref), Math.max(move, this.#aborted.get(keyOf(ref)) ?? 0));
+    this.#aborted.set(guestKey(ref), Math.max(move, this.#aborted.get(guestKey(ref)) ?? 0));
     await this.#ops.resume(ref, move);
   }
 
   async #discard(ref: GuestRef, lane: LaneOffer | undefined): Promise<GuestExit> {
     evictOldest(this.#discarded);
-    this.#discarded.add(keyOf(ref));
-    this.#lanes.delete(keyOf(ref));
+    this.#discarded.add(guestKey(ref));
+    this.#lanes.delete(guestKey(ref));
     const exit = await this.#ops.discard(ref, lane);
     if (lane === undefined || exit.isLaneKept !== true) return exit;
     evictOldest(this.#lanes);
-    this.#lanes.set(keyOf(laneRef(ref.home, lane)), undefined);
+    this.#lanes.set(guestKey(laneRef(ref.home, lane)), undefined);
     return exit;
   }
 
   /** Returns true if this copy was discarded, in which case its images must be refused. */
   gone(ref: GuestRef): boolean {
-    return this.#discarded.has(keyOf(ref));
+    return this.#discarded.has(guestKey(ref));
   }
 }
 
@@ -128,7 +128,7 @@ function migrationEndedError({ id }: GuestRef, move: number): PlumpError {
   return new PlumpError('PLUMP_REFUSED', `migration ${move} of job ${id} has already ended`);
 }
 
-function keyOf({ home, id, generation }: GuestRef): string {
+export function guestKey({ home, id, generation }: GuestRef): string {
   return `${home} ${id} ${generation}`;
 }
 

@@ -1,7 +1,7 @@
 // CRIU refuses to restore an open file whose size has changed since the dump. This module lifts that check for data
 // files, such as a log that other processes append to.
 import { imageEntries } from './entries.ts';
-import { readFields } from './protobuf.ts';
+import { findField, readFields } from './protobuf.ts';
 
 /** Field numbers of file_entry.reg, and of reg_file_entry.size and build_id (regfile.proto). */
 const REGULAR = 3;
@@ -17,7 +17,7 @@ const UNKNOWN = 15;
 export function forgetSizes(image: Buffer): number {
   let removed = 0;
   for (const entry of imageEntries(image)) {
-    const file = readFields(entry).find((field) => field.number === REGULAR)?.bytes;
+    const file = findField(entry, REGULAR)?.bytes;
     const fields = file ? readFields(file) : [];
     const size = fields.find((field) => field.number === SIZE);
     if (!file || !size || fields.some((field) => field.number === BUILD_ID)) continue;

@@ -1,7 +1,7 @@
 // Removes mounts, or their mark as deleted, from an image, so that the restored job does not have them.
 import { imageMessage, varintField } from './encode.ts';
 import { imageEntries, imageHead } from './entries.ts';
-import { readFields } from './protobuf.ts';
+import { findField, readFields } from './protobuf.ts';
 
 /** Field numbers of mnt_entry (mnt.proto). */
 const MOUNTPOINT = 7;
@@ -11,7 +11,7 @@ const EXTERNAL_KEY = 18;
 /** Returns a copy of a mountpoints-*.img without the mounts at these paths (latin1, one character per byte). */
 export function withoutMounts(image: Buffer, paths: ReadonlySet<string>): Buffer {
   const isKept = (entry: Buffer) => {
-    const path = readFields(entry).find((field) => field.number === MOUNTPOINT)?.bytes;
+    const path = findField(entry, MOUNTPOINT)?.bytes;
     return path === undefined || !paths.has(path.toString('latin1'));
   };
   return Buffer.concat([imageHead(image), ...imageEntries(image).filter(isKept).flatMap(imageMessage)]);
