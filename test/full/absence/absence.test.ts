@@ -1,7 +1,7 @@
 // The head loses its own link for longer than `lost-ttl`, while its jobs run on the nodes.
 import test from 'ava';
 import { settled } from '../../helpers/jobs/faulty-move/blows.ts';
-import { killAgent } from '../../helpers/lab/agents.ts';
+import { killAgent, signalAgent } from '../../helpers/lab/agents.ts';
 import { labForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
 import { userShell } from '../../helpers/lab/user-shell.ts';
 
@@ -76,11 +76,11 @@ test.serial('a job is given up when a process or a job at home waits for its loc
 test.serial('a home that has been frozen beyond orphan-ttl learns why its host ended the job', async (t) => {
   await set({ orphanTtlSeconds: 5 });
   const job = await start('orphan', '--on n1', 'ready; sleep 1000');
-  const signalAgent = (name) => lab.on('head', 'sh', '-c', killAgent(true).replace('-9', `-${name}`));
-  await signalAgent('STOP');
-  t.teardown(() => signalAgent('CONT'));
+  const signalHome = (name) => lab.on('head', 'sh', '-c', signalAgent(true, name));
+  await signalHome('STOP');
+  t.teardown(() => signalHome('CONT'));
   await untilOn('n1', 'ls /run/plumpos/guests', '');
-  await signalAgent('CONT');
+  await signalHome('CONT');
   t.deepEqual(await job(), [
     125,
     '',

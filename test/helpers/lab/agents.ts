@@ -8,10 +8,18 @@ import type { LabUnderTest } from './lab.ts';
 const root = path.resolve(import.meta.dirname, '../../..');
 const GO_FILE = '/run/plumpos/fault.go';
 
-/** Returns a shell script that kills a machine's agent. It retries, because the agent may be restarting. */
-export function killAgent(isHead: boolean): string {
+/** Returns a shell script that signals a machine's agent. It retries, because the agent may be restarting. */
+export function signalAgent(isHead: boolean, signal: string): string {
   const pid = isHead ? 'systemctl show -p MainPID --value plumpos' : 'cat /run/plumpos/agent.pid';
-  return `until pid=$(${pid}) && [ "$pid" -gt 1 ] && kill -9 "$pid"; do sleep 0.5; done`;
+  return `until pid=$(${pid}) && [ "$pid" -gt 1 ] && kill -${signal} "$pid"; do sleep 0.5; done`;
+}
+
+/**
+ * Returns a shell script that kills a machine's agent. It waits up to 10 s for the process to be gone, because until
+ * then its socket accepts connections that get no answer.
+ */
+export function killAgent(isHead: boolean): string {
+  return `${signalAgent(isHead, 'KILL')}; for _ in $(seq 100); do [ -e /proc/$pid ] || break; sleep 0.1; done`;
 }
 
 /** A shell script that kills a machine's relay. It retries, because the relay may be restarting. */
