@@ -43,6 +43,8 @@ export interface RunServerDeps {
    * @param successor the job's new deputy, if background processes of the job run on
    */
   ended(id: string, token: string, status: number, successor?: Caller): string | undefined;
+  /** The deputy of an ended job exits only after this has resolved. */
+  closePorts?(id: string): Promise<void>;
   /** Takes the deputy's figures before {@link ended}, and returns the job's totals. */
   measured?(id: string, token: string, report: FinalReport): JobTotals | undefined;
 }
@@ -182,6 +184,7 @@ async function perform(
     const advice = lineOf('ok', deps.ended(id, token, shellStatus(waitStatus), isOutlived && caller) ?? '');
     // The deputy's exit would delay the request that frees the job's slot and lane, so that request goes first.
     await setImmediate();
+    await deps.closePorts?.(id);
     // It follows the answer, because the deputies of earlier releases read only one line.
     return advice + (totals ? lineOf('usage', `${totals.elapsedMs} ${totals.cpuMs} ${totals.peakBytes}`) : '');
   }

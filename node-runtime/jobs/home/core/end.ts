@@ -72,10 +72,7 @@ export class Ending {
     const home = this.#home;
     const end = endOf(job);
     if (end === undefined) return;
-    const address = addressOf(job);
-    // If a stale copy lingers for long, a new job may have been given the address.
-    if (address !== undefined && !home.lanes.hasAddressOf(job) && !home.table.usesAddress(address))
-      await tryThenRetryInBackground(home, () => home.kernel.release(job.id, address, job.options.publish));
+    await this.releaseNetwork(job);
     // A silent member is fenced first, without waiting for another request to time out.
     const silent = job.staleCopies.some(({ member }) => !home.liveness.answers(member));
     const fence = ({ member }: StaleCopy) => retryForever(home, () => home.access.settle(member, job.spec.user));
@@ -85,6 +82,15 @@ export class Ending {
     const now = endOf(job) ?? end;
     await this.#tellDeputy(job, now.status === SIGKILL_STATUS ? now : end);
     if (silent) await home.staleCopies.reap(job);
+  }
+
+  /** Removes the route of an ended job and closes its published ports. It can be repeated. */
+  async releaseNetwork(job: Job): Promise<void> {
+    const home = this.#home;
+    const address = addressOf(job);
+    // If a stale copy lingers for long, a new job may have been given the address.
+    if (address !== undefined && !home.lanes.hasAddressOf(job) && !home.table.usesAddress(address))
+      await tryThenRetryInBackground(home, () => home.kernel.release(job.id, address, job.options.publish));
   }
 
   #tellDeputy(job: Job, end: JobEnd): Promise<void> {

@@ -182,6 +182,12 @@ export class Home implements Disposable {
     );
   }
 
+  /** Resolves when the ports that an ended job has published are free for the user's next command. */
+  async closePorts(id: string): Promise<void> {
+    const job = this.#parts.table.known(id);
+    if (job && hasEnded(job) && job.options.publish.length > 0) await this.#parts.ending.releaseNetwork(job);
+  }
+
   /** Returns what the deputy of a job that has just started should print. */
   startNotices(job: Job): readonly string[] {
     return [
