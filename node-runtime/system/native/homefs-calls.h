@@ -9,7 +9,10 @@
 enum homefs_action {
 	/* The caller keeps the record of the failed write, so the server forgets it. */
 	HOMEFS_TAKE_UNSAVED = 1,
-	/* This copy of the job goes on, so its locks are no longer shared with another server. */
+	/*
+	 * This copy of the job goes on, so its locks are no longer shared with another server. The call fails with
+	 * EAGAIN while the server still waits for one of them.
+	 */
 	HOMEFS_OWN_LOCKS = 2,
 };
 
@@ -31,7 +34,9 @@ enum homefs_owner { HOMEFS_PROCESS, HOMEFS_OPEN_FILE, HOMEFS_FLOCK };
 /* Lets another server of the same user borrow a holder's descriptor. A port of 0 stands for no holder. */
 struct homefs_ticket {
 	uint64_t secret;
-	uint32_t port, padding;
+	uint32_t port;
+	/* All of the job's mappings of the file were made through the holder's open file, so they keep its locks. */
+	uint32_t covers_mappings;
 };
 
 struct homefs_lock {
@@ -40,7 +45,9 @@ struct homefs_lock {
 	 * the file. The other fields are the answer.
 	 */
 	uint32_t index, job;
-	uint32_t owner, pid, type, padding;
+	uint32_t owner, pid, type;
+	/* Unless it has a descriptor, the next server could not tell when it ends. */
+	uint32_t needs_descriptor;
 	uint64_t start, end;
 	struct homefs_ticket ticket;
 };
@@ -64,7 +71,7 @@ struct homefs_mapped_lock {
 /* Fails with ENOENT after the last lock, and with EBUSY if the locks cannot leave this host. */
 #define HOMEFS_LIST_LOCK _IOWR('p', 0xf1, struct homefs_lock)
 #define HOMEFS_ADOPT _IOWR('p', 0xf2, struct homefs_adoption)
-/* Each open file of the job counts as a mapping, unless one of these calls has come through it. */
+/* Each open file of the job counts as a mapping, unless this caller has made one of these calls through it. */
 #define HOMEFS_LOCK_MAPPED _IOWR('p', 0xf3, struct homefs_mapped_lock)
 
 static inline int is_homefs_call(uint32_t command)

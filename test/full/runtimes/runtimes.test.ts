@@ -69,9 +69,29 @@ test.serial('a job does not resume without a locked file that may be its result'
   );
 });
 
-test.serial('a job is not stopped at a checkpoint if a mapping holds its lock on a system file', async (t) => {
-  const output = await whileWaiting(STARTS['on a node'], 'system_lock', 'plumpos checkpoint --stop $job');
-  t.regex(output, /holds a lock on a file for which it has no descriptor.*checked$/s);
+for (const [where, file] of Object.entries({ 'on a node': '/etc/passwd', 'at home': '/usr/lib/os-release' }))
+  test.serial(
+    `a job ${where} is not stopped at a checkpoint if a mapping holds its lock on a system file`,
+    async (t) => {
+      const steps = 'plumpos ps --why; plumpos checkpoint --stop $job';
+      const output = await whileWaiting(STARTS[where], `system_lock ${file}`, steps);
+      t.regex(output, new RegExp(`(a mapping may hold a lock on ${file} .*){2}checked$`, 's'));
+    },
+  );
+
+for (const where of ['on a node', 'at home'])
+  test.serial(`a job stays ${where} if only one of two mappings of a file holds its lock`, async (t) => {
+    const output = await whileWaiting(STARTS[where], `other_mapping mapping ${LOCKED}`, 'plumpos ps --why; move n2');
+    t.regex(output, /(cantmove: a mapping may hold a lock on \/tmp\/locked.*){2}checked$/s);
+  });
+
+for (const kind of ['bsd', 'ofd'])
+  test.serial(`a mapping keeps a lock (${kind}) whose descriptor is closed after two moves`, async (t) => {
+    t.is(await whileWaiting(STARTS['on a node'], `late_close ${kind} ${LOCKED}`, 'move n2; move n1'), 'held\nchecked');
+  });
+
+test.serial('a mapping from another open does not keep the lock of a descriptor after a move', async (t) => {
+  t.is(await whileWaiting(STARTS['on a node'], `other_mapping descriptor ${LOCKED}`, 'move n2; move n1'), 'checked');
 });
 
 test.serial('a job moves and is saved with pidfds of its children, and with a file in an epoll set', async (t) => {
@@ -105,6 +125,19 @@ test.serial('a cold host reads the libraries before the pause', async (t) => {
   const bytes = (await received()) - before;
   t.log(bytes);
   t.true(bytes < 8e6, `n2 has received ${bytes} bytes since the restore began, and the libraries have 32 MB`);
+});
+
+test.serial('a job does not run while a process holds the lock that it has won during the move', async (t) => {
+  await failAt(lab, 'head', [{ place: 'home.restore', action: 'hold' }]);
+  // The rival queues before the target's server, and the program would end as soon as it runs.
+  const steps = `move n1 & until [ -e /tmp/dumped ]; do sleep 0.05; done; touch stop
+flock ${LOCKED} sh -c 'sleep 4; grep -c . out' &
+until grep -q -- "-> .* $! " /proc/locks; do sleep 0.05; done; touch /tmp/queued`;
+  const job = whileWaiting(STARTS['at home'], `only_mapped ${LOCKED}`, steps);
+  await lab.until(() => hasFailedAt(lab, 'head', 'home.restore'), Boolean);
+  await lab.on('head', 'sh', '-c', 'touch /tmp/dumped; until [ -e /tmp/queued ]; do sleep 0.05; done');
+  await goOn(lab, 'head');
+  t.is(await job, '0\nchecked');
 });
 
 testNothingLeftBehind(lab, ['n1', 'n2']);

@@ -339,3 +339,6 @@ export const decodeMemberLoad = object({
   figures: optional(decodeLoadFigures),
 });
 export type MemberLoad = Decoded<typeof decodeMemberLoad>;
+
+/** The `file` of a lock for which the target's server queues, because the source holds it until it is killed. */
+export const QUEUE_TICKET = '0:0';

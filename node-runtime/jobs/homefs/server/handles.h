@@ -15,8 +15,10 @@ struct handle {
 	int error;
 	/* Its open has created the file. */
 	uint8_t has_created;
-	/* The shim has called through it. Otherwise it may belong to a mapping that keeps locks (mapped-locks.h). */
-	uint8_t has_descriptor, keeps_locks;
+	/* It belongs to a mapping that keeps locks (mapped-locks.h). */
+	uint8_t keeps_locks;
+	/* The PID of the last shim that has called through it, and has thus seen a descriptor of it. */
+	uint32_t seen_by;
 };
 
 operation handles_open, handles_create, handles_create_unnamed;

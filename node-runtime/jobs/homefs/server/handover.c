@@ -10,6 +10,7 @@
 #include "../process.h"
 #include "cache/host-cache.h"
 #include "holders.h"
+#include "mapped-locks.h"
 #include "ranges.h"
 
 unsigned handover_port;
@@ -28,22 +29,27 @@ static void describe(struct holder *holder, const struct fuse_file_lock *range, 
 	lock->ticket = (struct homefs_ticket){ .secret = holder->secret, .port = handover_port };
 }
 
-int handover_list(struct node *node, uint64_t handle, struct homefs_lock *lock)
+/* A host opens system files by itself, so no server learns when their mappings end. */
+static void describe_mappings(const struct node *node, const struct holder *holder, struct homefs_lock *lock,
+                              uint32_t shim)
+{
+	lock->needs_descriptor = node->cache->is_system || mapped_locks_have_other_mapping(node, holder, shim);
+	lock->ticket.covers_mappings = !node->cache->is_system && mapped_locks_cover_all(node, holder);
+}
+
+int handover_list(struct node *node, uint64_t handle, struct homefs_lock *lock, uint32_t shim)
 {
 	uint32_t index = 0;
-	/* A host opens system files by itself, so the next server would not learn when their mappings end. */
-	if (holders_have_database(node) || (lock->job != 0 && node->cache->is_system))
+	if (holders_have_database(node))
 		return -EBUSY;
 	LIST_EACH (link, &node->lock_holders) {
 		struct holder *holder = LIST_ITEM(link, struct holder, link);
 		if (lock->job == 0 ? holder->handle != handle : holder->job != lock->job)
 			continue;
-		if (holder->is_queued && pthread_tryjoin_np(holder->waiter, NULL) != 0)
-			return -EBUSY;
-		holder->is_queued = 0;
 		LIST_EACH (each, &holder->ranges)
 			if (index++ == lock->index) {
 				describe(holder, &LIST_ITEM(each, struct range, link)->lock, lock);
+				describe_mappings(node, holder, lock, shim);
 				return 0;
 			}
 	}
@@ -78,7 +84,7 @@ int handover_borrow(const struct node *node, const struct homefs_ticket *ticket,
 	return error;
 }
 
-int handover_adopt(struct node *node, uint64_t handle, const struct homefs_adoption *adoption)
+int handover_adopt(struct node *node, uint64_t handle, const struct homefs_adoption *adoption, uint32_t shim)
 {
 	const struct homefs_ticket *ticket = &adoption->ticket;
 	int fd = -1;
@@ -95,6 +101,8 @@ int handover_adopt(struct node *node, uint64_t handle, const struct homefs_adopt
 	holder->job = adoption->job;
 	holder->borrowed_secret = ticket->secret;
 	holder->is_shared = fd >= 0;
+	if (ticket->covers_mappings)
+		mapped_locks_attach(node, holder, shim);
 	return 0;
 }
 

@@ -11,9 +11,9 @@
 /* The server's port, which also names its control socket. */
 extern unsigned handover_port;
 
-/* These return 0 or a negative errno. */
-int handover_list(struct node *node, uint64_t handle, struct homefs_lock *lock);
-int handover_adopt(struct node *node, uint64_t handle, const struct homefs_adoption *adoption);
+/* `shim` is the caller's PID. These return 0 or a negative errno. */
+int handover_list(struct node *node, uint64_t handle, struct homefs_lock *lock, uint32_t shim);
+int handover_adopt(struct node *node, uint64_t handle, const struct homefs_adoption *adoption, uint32_t shim);
 
 /* Returns a duplicate of the descriptor that holds the locks with this secret, or -1 with errno. */
 int handover_lend(uint64_t secret);

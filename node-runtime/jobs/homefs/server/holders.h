@@ -21,6 +21,8 @@ struct holder {
 	uint8_t is_open_file;
 	/* It belongs to mapped-locks.c, and has neither an owner nor a handle. */
 	uint8_t is_mapped;
+	/* It passes to mapped-locks.c when its handle is closed. */
+	uint8_t covers_mappings;
 	/* Another server has the descriptor too, for another copy of the job. Its locks must stay as they are. */
 	uint8_t is_shared;
 	/* Its lock on the byte of a database's shared memory file. */

@@ -47,6 +47,8 @@ void jobs_note_unsaved(uint32_t job, const struct node *node, int error)
 static int describe_job(struct homefs_job *job, uint32_t caller)
 {
 	uint32_t id = job->id == 0 ? caller : job->id, actions = job->actions;
+	if ((actions & HOMEFS_OWN_LOCKS) && mapped_locks_are_queued(id))
+		return -EAGAIN;
 	struct homefs_job *record = unsaved_of(id);
 	*job = record != NULL ? *record : (struct homefs_job){ .id = id, .error = unrecorded_error };
 	job->mappable_files = handles_count_mappable(id);
@@ -60,17 +62,18 @@ static int run_call(const struct request *request, void *argument)
 {
 	const struct fuse_ioctl_in *in = request->body;
 	struct handle *handle = handle_of(request->node, in->fh);
+	uint32_t shim = request->head->pid;
 	if (handle != NULL)
-		handle->has_descriptor = 1;
+		handle->seen_by = shim;
 	switch (in->cmd) {
 	case (uint32_t)HOMEFS_JOB:
 		return describe_job(argument, request->head->gid);
 	case (uint32_t)HOMEFS_LIST_LOCK:
-		return handover_list(request->node, in->fh, argument);
+		return handover_list(request->node, in->fh, argument, shim);
 	case (uint32_t)HOMEFS_ADOPT:
-		return handover_adopt(request->node, in->fh, argument);
+		return handover_adopt(request->node, in->fh, argument, shim);
 	default:
-		return mapped_locks_take(request->node, argument);
+		return mapped_locks_take(request->node, argument, shim);
 	}
 }
 

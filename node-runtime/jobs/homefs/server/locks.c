@@ -161,12 +161,12 @@ int locks_release(struct request *request)
 {
 	uint64_t id = ((const struct fuse_release_in *)request->body)->fh;
 	struct handle *handle = handle_of(request->node, id);
+	if (handle != NULL)
+		mapped_locks_release(handle);
 	holders_drop_handle(request->node, id);
 	retry_soon();
-	if (handle != NULL) {
-		mapped_locks_release(handle);
+	if (handle != NULL)
 		handle_close(handle);
-	}
 	request->subject = node_at(request->ticket.volume, request->head->nodeid);
 	return 0;
 }

@@ -6,7 +6,6 @@
 #include <fcntl.h>
 
 #include "handover.h"
-#include "holders.h"
 #include "ranges.h"
 
 enum { MAX_QUEUED = 256 };
@@ -17,11 +16,11 @@ static int is_of_mappings(const struct holder *holder, uint32_t job)
 }
 
 /* Returns whether the job has any. */
-static int mark_mappings(const struct node *node, uint32_t job)
+static int mark_mappings(const struct node *node, uint32_t job, uint32_t shim)
 {
 	int has_any = 0;
 	for (struct handle *each = NULL; (each = handles_next(node, each)) != NULL;)
-		if (each->job == job && !each->has_descriptor)
+		if (each->job == job && each->seen_by != shim)
 			has_any = each->keeps_locks = 1;
 	return has_any;
 }
@@ -79,13 +78,13 @@ static int add(struct node *node, enum holder_kind kind, const struct homefs_map
 	return result;
 }
 
-int mapped_locks_take(struct node *node, const struct homefs_mapped_lock *wanted)
+int mapped_locks_take(struct node *node, const struct homefs_mapped_lock *wanted, uint32_t shim)
 {
 	struct fuse_file_lock lock = { .start = wanted->start, .end = wanted->end, .type = wanted->type };
 	enum holder_kind kind = wanted->adoption.is_flock ? HOLDS_FLOCK : HOLDS_RANGES;
 	if ((lock.type != F_RDLCK && lock.type != F_WRLCK) || lock.start > lock.end || lock.end > INT64_MAX)
 		return -EINVAL;
-	if (!ranges_have_room() || !mark_mappings(node, wanted->adoption.job))
+	if (!ranges_have_room() || !mark_mappings(node, wanted->adoption.job, shim))
 		return -ENOLCK;
 	LIST_EACH (link, &node->lock_holders) {
 		const struct holder *holder = LIST_ITEM(link, struct holder, link);
@@ -95,17 +94,66 @@ int mapped_locks_take(struct node *node, const struct homefs_mapped_lock *wanted
 	return add(node, kind, wanted, &lock);
 }
 
+int mapped_locks_are_queued(uint32_t job)
+{
+	LIST_EACH (link, &all_holders) {
+		struct holder *holder = LIST_ITEM(link, struct holder, by_server);
+		if (holder->job != job || !holder->is_queued)
+			continue;
+		if (pthread_tryjoin_np(holder->waiter, NULL) != 0)
+			return 1;
+		holder->is_queued = 0;
+	}
+	return 0;
+}
+
+/* Whether it is an open file of the holder's job that does not keep the holder's locks. */
+static int is_unrelated(const struct handle *handle, const struct holder *holder)
+{
+	return handle->job == holder->job && handle != handle_of(handle->node, holder->handle) &&
+	       !(handle->keeps_locks && (holder->is_mapped || holder->covers_mappings));
+}
+
+int mapped_locks_have_other_mapping(const struct node *node, const struct holder *holder, uint32_t shim)
+{
+	for (struct handle *each = NULL; (each = handles_next(node, each)) != NULL;)
+		if (is_unrelated(each, holder) && each->seen_by != shim)
+			return 1;
+	return 0;
+}
+
+int mapped_locks_cover_all(const struct node *node, const struct holder *holder)
+{
+	for (struct handle *each = NULL; (each = handles_next(node, each)) != NULL;)
+		if (is_unrelated(each, holder))
+			return 0;
+	return holder->kind == HOLDS_FLOCK || holder->is_open_file;
+}
+
+void mapped_locks_attach(const struct node *node, struct holder *holder, uint32_t shim)
+{
+	holder->covers_mappings = (uint8_t)mark_mappings(node, holder->job, shim);
+}
+
+static int has_keeper(const struct node *node, uint32_t job)
+{
+	for (struct handle *each = NULL; (each = handles_next(node, each)) != NULL;)
+		if (each->keeps_locks && each->job == job)
+			return 1;
+	return 0;
+}
+
 void mapped_locks_release(struct handle *handle)
 {
-	if (!handle->keeps_locks)
-		return;
+	struct node *node = handle->node;
 	handle->keeps_locks = 0;
-	for (struct handle *each = NULL; (each = handles_next(handle->node, each)) != NULL;)
-		if (each->keeps_locks && each->job == handle->job)
-			return;
-	LIST_EACH (link, &handle->node->lock_holders) {
+	LIST_EACH (link, &node->lock_holders) {
 		struct holder *holder = LIST_ITEM(link, struct holder, link);
-		if (is_of_mappings(holder, handle->job))
-			holder_drop(handle->node, holder);
+		if (holder->covers_mappings && handle_of(node, holder->handle) == handle) {
+			holder->is_mapped = holder->is_open_file = 1;
+			holder->handle = MAX_HANDLES;
+		}
+		if (is_of_mappings(holder, handle->job) && !has_keeper(node, handle->job))
+			holder_drop(node, holder);
 	}
 }

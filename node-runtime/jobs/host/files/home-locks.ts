@@ -12,6 +12,8 @@ import { untilStopped } from '../tasks/guest-tasks.ts';
 /** The locks of a checkpoint have no tickets, and another program may hold one for a while. */
 const BUSY_POLLING = { intervalMs: 500, timeoutMs: 60_000 } as const;
 const OWN_TIMEOUT_MS = 120_000;
+/** EX_TEMPFAIL of sysexits.h. */
+const QUEUED_STATUS = 75;
 
 /** Gives the restored and stopped tasks their locks, which they share with the source until one of the two goes on. */
 export async function adoptHomeLocks(guest: Guest, { homeLocks = [] }: DumpRecord): Promise<void> {
@@ -30,10 +32,14 @@ export async function adoptHomeLocks(guest: Guest, { homeLocks = [] }: DumpRecor
     throw new PlumpError('PLUMP_REFUSED', `cannot take the job's file locks: ${failure}`);
 }
 
-/** Call it before the guest runs again after a dump or a restore. Until then, closing a file releases no lock. */
+/**
+ * Call it before the guest runs again after a dump or a restore. Until then, closing a file releases no lock.
+ * @throws PlumpError PLUMP_BUSY while the server waits for one of the locks
+ */
 export async function ownHomeLocks({ ref, spec: { files }, record }: Guest): Promise<void> {
   if (files === undefined || (record.dump?.homeLocks ?? []).length === 0) return;
   const args = ['own', ref.id, clientDirectory(ref.home, files)];
   const { status, err } = await runShim({ args, timeoutMs: OWN_TIMEOUT_MS });
+  if (status === QUEUED_STATUS) throw new PlumpError('PLUMP_BUSY', "another process holds one of the job's file locks");
   if (status !== 0) throw new PlumpError('PLUMP_REFUSED', `cannot keep the job's file locks: ${err.trim()}`);
 }

@@ -53,7 +53,7 @@ export async function cantMove(guest: Guest, { isDumped = false } = {}): Promise
     ...(address === undefined ? {} : { namespaceFile: names.namespace }),
   });
   const ofHooks = GUEST_HOOKS.flatMap((hook) => hook.obstacles?.(guest) ?? []);
-  return displayable([...ofHooks, ...ofTasks, ...(await mappedLockObstacles(guest))]);
+  return displayable([...ofHooks, ...ofTasks, ...(await mappedLockObstacles(guest, isDumped))]);
 }
 
 /** Lists what CRIU could not dump or restore. It does not stop the tasks. */

@@ -24,7 +24,7 @@ export interface MappedLock {
   readonly end: number;
   /** Another process waits for it. */
   readonly isAwaited: boolean;
-  /** The mapping of another process may be the one that holds it. */
+  /** The file has other mappings, and Linux does not tell which of them holds it. */
   readonly isUncertain: boolean;
 }
 
@@ -51,7 +51,22 @@ export async function findMappedLocks(processes: readonly MappingProcess[]): Pro
   }
   // An outsider that has released its lock during the search must not count as absent.
   const now = locks.length === 0 ? '' : await readFile('/proc/locks', 'latin1');
-  return locks.filter(({ line }) => now.includes(`: ${line}\n`));
+  const held = locks.filter(({ line }) => now.includes(`: ${line}\n`));
+  return held.map((lock) => ({ ...lock, isUncertain: lock.isUncertain || hasOtherMapping(lock, held, mapped) }));
+}
+
+/** The parts of one mapping, and the copies that children inherit, put the file's first byte at the same address. */
+function hasOtherMapping(
+  lock: MappedLock,
+  locks: readonly MappedLock[],
+  mapped: readonly Pick<MappedLock, 'pid' | 'mapping'>[],
+): boolean {
+  const isOfFile = ({ mapping }: Pick<MappedLock, 'mapping'>) => mapping.file === lock.mapping.file;
+  const baseOf = ({ start, offset }: Mapping) => start - offset;
+  const hasSeveralLocks = locks.filter(isOfFile).length > 1;
+  return mapped
+    .filter(isOfFile)
+    .some(({ pid, mapping }) => baseOf(mapping) !== baseOf(lock.mapping) || (hasSeveralLocks && pid !== lock.pid));
 }
 
 function hasDescriptorWith(pid: number, line: string): boolean {

@@ -16,15 +16,25 @@ const DISCARD_DELAY_MS = 1000;
 
 export type FinishDeps = ResumeDeps & Uses<'kernel'>;
 
+interface FinishOptions {
+  readonly steps?: Steps;
+  /** The new copy waits for locks that the source's copy holds, so that one is killed at once. */
+  readonly holdsLocks?: boolean;
+}
+
 /**
  * Continues the job on the target, and then kills the source's copy, which is frozen meanwhile. If the source is
  * unreachable, its copy stays frozen until it can be discarded. Idempotent.
  * @throws PlumpError PLUMP_REFUSED if the job has ended in the meantime
  */
-export async function finishMove(home: FinishDeps, job: Job, steps = new Steps(home.clock)): Promise<void> {
+export async function finishMove(home: FinishDeps, job: Job, options: FinishOptions = {}): Promise<void> {
+  const { steps = new Steps(home.clock), holdsLocks = false } = options;
   const continued = continueOnTarget(home, job, steps);
   const discard = () => steps.time('discard', home.staleCopies.reap(job));
-  await settleBoth(continued, Promise.race([continued, sleep(home.clock, DISCARD_DELAY_MS)]).then(discard));
+  await settleBoth(
+    continued,
+    Promise.race([continued, sleep(home.clock, holdsLocks ? 0 : DISCARD_DELAY_MS)]).then(discard),
+  );
 }
 
 /** Routes the job's address to the target, activates the new copy and reconnects the deputy. */

@@ -1,7 +1,12 @@
 // Coordinates one migration up to its commit point. See "Steps" in docs/internals/migration.md.
 import { textOf } from '../../../../common/base/byte-text.ts';
 import { messageOf, PlumpError } from '../../../../common/base/errors.ts';
-import type { DumpRecord, ImageTarget, Reservation } from '../../../../common/model/job/guest.ts';
+import {
+  type DumpRecord,
+  type ImageTarget,
+  QUEUE_TICKET,
+  type Reservation,
+} from '../../../../common/model/job/guest.ts';
 import type { HomeMount, JobSpec } from '../../../../common/model/job/job-spec.ts';
 import type { MoveReport } from '../../../../common/model/job/job.ts';
 import { obstaclesOf, Refusal } from '../../../../common/model/obstacles/refusal.ts';
@@ -50,7 +55,8 @@ export async function moveJob(home: MoveDeps, job: Job, to: string, options: Mov
     await abortMove(home, job);
     throw error;
   }
-  await finishMove(home, job, steps);
+  const holdsLocks = (record.homeLocks ?? []).some(({ file }) => file === QUEUE_TICKET);
+  await finishMove(home, job, { steps, holdsLocks });
   const { bytes, frozenMs } = record;
   return {
     id: job.id,

@@ -10,9 +10,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/vfs.h>
+#include <sysexits.h>
 #include <unistd.h>
 
 #include "home-locks.h"
+#include "native/clock.h"
+
+enum { QUEUE_POLL_MS = 5, QUEUE_TIMEOUT_MS = 2000 };
 
 static int fail(const char *what)
 {
@@ -105,7 +109,7 @@ int home_files_settle(char **args)
 		return printf("unsaved %u\n", job.error) < 0;
 	if (args[2] == NULL || job.lock_holders == 0)
 		return 0;
-	if (home_locks_list(job.id, args + 2, job.lock_holders) == job.lock_holders)
+	if (home_locks_list(job.id, args + 2, job.lock_holders, LIST_LOCKS) == job.lock_holders)
 		return 0;
 	fputs("it has a database open in WAL mode, or holds a lock on a file for which it has no descriptor\n", stderr);
 	return 1;
@@ -116,7 +120,27 @@ int home_files_own(char **args)
 	char root[PATH_MAX];
 	struct homefs_job job;
 	snprintf(root, sizeof root, "%s/0", args[1]);
-	return ask(root, id_of(args[0]), HOMEFS_OWN_LOCKS, &job) < 0 ? fail("its home does not serve its files") : 0;
+	long long deadline = monotonic_ms() + QUEUE_TIMEOUT_MS;
+	while (ask(root, id_of(args[0]), HOMEFS_OWN_LOCKS, &job) < 0) {
+		if (errno != EAGAIN)
+			return fail("its home does not serve its files");
+		if (monotonic_ms() > deadline)
+			return EX_TEMPFAIL;
+		pause_ms(QUEUE_POLL_MS);
+	}
+	return 0;
+}
+
+int home_files_list_stuck(char **args)
+{
+	char root[PATH_MAX];
+	struct homefs_job job;
+	snprintf(root, sizeof root, "%s/0", args[1]);
+	if (ask(root, id_of(args[0]), 0, &job) < 0)
+		return fail("its home does not serve its files");
+	if (job.lock_holders > 0)
+		home_locks_list(job.id, args + 2, job.lock_holders, LIST_STUCK_MAPPINGS);
+	return 0;
 }
 
 int home_files_adopt(char **args)

@@ -16,7 +16,13 @@ int home_files_flush_own(struct homefs_job *job);
  */
 int home_files_settle(char **args);
 
-/* Implements `shim own JOB DIRECTORY`: this copy of the job goes on, and no other one shares its locks. */
+/* Implements `shim stuck JOB DIRECTORY PID…` for running tasks. See LIST_STUCK_MAPPINGS. */
+int home_files_list_stuck(char **args);
+
+/*
+ * Implements `shim own JOB DIRECTORY`: this copy of the job goes on, and no other one shares its locks. Returns
+ * EX_TEMPFAIL while another process holds one of them.
+ */
 int home_files_own(char **args);
 
 /* Implements `shim adopt JOB PID… <LOCKS`: gives restored tasks the locks that `settle` has printed. */

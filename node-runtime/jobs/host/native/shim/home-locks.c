@@ -20,6 +20,7 @@ static uint64_t listed[MAX_HOLDERS];
 static unsigned listed_count;
 static uint32_t job_id;
 static char **adopting_pids;
+static enum lock_listing listing;
 
 /* A position in /proc/PID/maps. */
 struct mappings {
@@ -77,7 +78,8 @@ static void print_lock(int inside, struct lock lock, const struct homefs_lock *f
 	lock.end = from->end == INT64_MAX ? -1 : (long long)from->end;
 	snprintf(lock.kind, sizeof lock.kind, "%s", kinds[from->owner % (HOMEFS_FLOCK + 1)]);
 	snprintf(lock.mode, sizeof lock.mode, "%s", from->type == F_WRLCK ? "write" : "read");
-	snprintf(lock.file, sizeof lock.file, "%x:%llx", from->ticket.port, (unsigned long long)from->ticket.secret);
+	snprintf(lock.file, sizeof lock.file, "%x:%llx:%x", from->ticket.port, (unsigned long long)from->ticket.secret,
+	         from->ticket.covers_mappings);
 	lock_print(inside, &lock, 0);
 }
 
@@ -95,9 +97,15 @@ static void list_file(int fd, pid_t task, int inside, struct lock place)
 		if ((lock.owner == HOMEFS_PROCESS && lock.pid != (uint32_t)task) ||
 		    is_listed(lock.ticket.secret, earlier))
 			continue;
+		if (place.mapping != 0 && lock.needs_descriptor) {
+			if (listing == LIST_STUCK_MAPPINGS)
+				printf("%d %llu\n", (int)task, place.mapping);
+			return;
+		}
 		if (!is_listed(lock.ticket.secret, listed_count))
 			listed[listed_count++] = lock.ticket.secret;
-		print_lock(inside, place, &lock);
+		if (listing == LIST_LOCKS)
+			print_lock(inside, place, &lock);
 	}
 }
 
@@ -129,8 +137,9 @@ static void list_mappings(const char *pid, char sharing, unsigned expected)
 	}
 }
 
-unsigned home_locks_list(uint32_t job, char **pids, unsigned expected)
+unsigned home_locks_list(uint32_t job, char **pids, unsigned expected, enum lock_listing what)
 {
+	listing = what;
 	job_id = job;
 	for (char **pid = pids; *pid != NULL; pid++)
 		each_descriptor(*pid, list_descriptor, 0);
@@ -191,7 +200,8 @@ static long adopt(pid_t pid, const struct lock *lock)
 	struct homefs_adoption adoption = { .job = job_id, .is_flock = strcmp(lock->kind, "flock") == 0 };
 	char *rest;
 	adoption.ticket.port = (uint32_t)strtoul(lock->file, &rest, 16);
-	adoption.ticket.secret = *rest == ':' ? strtoull(rest + 1, NULL, 16) : 0;
+	adoption.ticket.secret = *rest == ':' ? strtoull(rest + 1, &rest, 16) : 0;
+	adoption.ticket.covers_mappings = strcmp(rest, ":1") == 0;
 	long result = lock->mapping == 0 ? announce(pid, lock, adoption) : lock_mapped(pid, lock, adoption);
 	/* A checkpoint's locks have no ticket, and any file system can take them. */
 	return result == -ENOTTY && adoption.ticket.port == 0 ? 0 : result;

@@ -13,7 +13,7 @@
  * - locks PID…: prints the locks of stopped tasks, one JSON object per line.
  * - unlock PID…: prints the locks and releases them.
  * - relock PID… <LOCKS: takes the locks again, and prints those that it could not get.
- * - settle JOB DIRECTORY PID…, adopt JOB PID… <LOCKS, own JOB DIRECTORY: see home-files.h.
+ * - settle|stuck JOB DIRECTORY PID…, adopt JOB PID… <LOCKS, own JOB DIRECTORY: see home-files.h.
  * - unrepair PID…: takes TCP sockets out of the repair mode in which CRIU left them.
  * - continue PID…: continues stopped processes without their noticing.
  * - next-pid PID NEXT: see next-pid.h.
@@ -79,6 +79,8 @@ int main(int argc, char **argv)
 		return locks_take(argv + 2, NULL);
 	if (argc > 3 && strcmp(command, "settle") == 0)
 		return home_files_settle(argv + 2);
+	if (argc > 3 && strcmp(command, "stuck") == 0)
+		return home_files_list_stuck(argv + 2);
 	if (argc > 3 && strcmp(command, "adopt") == 0)
 		return home_files_adopt(argv + 2);
 	if (argc == 4 && strcmp(command, "own") == 0)
@@ -95,6 +97,6 @@ int main(int argc, char **argv)
 		pause();
 	if (argc == 2 && strcmp(command, "cpuid") == 0)
 		return cpu_print();
-	fprintf(stderr, "usage: shim runner | criu -- PROGRAM... | access | describe | identify | digest | locate | newer | recreate | prefetch | locks PID... | unlock PID... | relock PID... | settle JOB DIRECTORY PID... | adopt JOB PID... | own JOB DIRECTORY | unrepair PID... | continue PID... | next-pid PID NEXT | flush DIRECTORY... | wait | cpuid\n");
+	fprintf(stderr, "usage: shim runner | criu -- PROGRAM... | access | describe | identify | digest | locate | newer | recreate | prefetch | locks PID... | unlock PID... | relock PID... | settle JOB DIRECTORY PID... | stuck JOB DIRECTORY PID... | adopt JOB PID... | own JOB DIRECTORY | unrepair PID... | continue PID... | next-pid PID NEXT | flush DIRECTORY... | wait | cpuid\n");
 	return 2;
 }
