@@ -78,7 +78,7 @@ export const OWNERS: Readonly<Record<string, readonly [string] | readonly [strin
   'node-runtime/policy/capture/core/copied-files': ['zdtm-files', 'everyday'],
   'node-runtime/policy/capture/native/': ['capture', 'zdtm'],
   'node-runtime/policy/checkpoint/': ['checkpoints', 'trial-restore'],
-  'node-runtime/policy/history/': ['web', 'upgrade'],
+  'node-runtime/policy/history/': ['web', 'upgrade-last'],
   'node-runtime/policy/pools/': ['roles', 'owner'],
   'node-runtime/policy/pools/core/memory-': ['memory'],
   'node-runtime/policy/pools/guard-memory': ['memory'],

@@ -1,0 +1,103 @@
+// The tests of a released head that is upgraded: it keeps what it has stored, and answers with the same fields.
+import path from 'node:path';
+import test from 'ava';
+import { finalFolder } from '../builder/boots.ts';
+import { fieldsOf } from '../common/json-fields.ts';
+import { aliceRuns } from '../jobs/migration-checks.ts';
+import { LabUnderTest } from '../lab/lab.ts';
+import { checkpointSteps } from '../policy/checkpoint-steps.ts';
+import { releasedHead } from './released-head.ts';
+
+const ROUTES = `status nodes speed ctl members/ctl shares queue places checkpoints auto history/jobs
+  history/marks`.split(/\s+/);
+const BATCH = 'plumpos batch --joblog batch.log --resume echo :::';
+
+const lab = new LabUnderTest();
+const alice = (command: string) => aliceRuns(lab, command);
+const { install, step, save } = checkpointSteps(lab);
+const ask = (route: string) => lab.answer('head', `/v1/${route}`, { user: 'alice' });
+
+/** The fields of the answers about a running job, of which this takes a checkpoint. */
+async function fieldsOfAnswers(): Promise<string[]> {
+  const fields = fieldsOf(await save(), 'checkpoint');
+  for (const route of ROUTES) fields.push(...fieldsOf(await ask(route), route));
+  // The CPU use of a job is known from its host's second report on.
+  const readJobs = async () => fieldsOf(await ask('jobs'), 'jobs');
+  return [...fields, ...(await lab.until(readJobs, (names) => names.includes('jobs[].cpuPercent: number')))];
+}
+
+async function recordedJobs(): Promise<string[]> {
+  const records = (await ask('history/jobs')) as { job: string; since: number; command: string }[];
+  return records.map(({ job, since, command }) => `${job} ${since} ${command}`);
+}
+
+async function join(archive: string): Promise<void> {
+  lab.hangUp();
+  await lab.ok('copy', archive, 'head:/root/head.tar.zst');
+  const commands = `cd /root; tar -xf head.tar.zst; rm head.tar.zst
+    [ -e cluster.key ] || plumpos/bin/plumpos key new
+    plumpos/bin/plumpos join --wait 300; rm -r plumpos`;
+  await lab.on('head', 'sh', '-ec', commands);
+}
+
+interface Release {
+  readonly commit: string;
+  readonly labOptions: readonly string[];
+  /** The release resumes the job once, so that its last checkpoint is of a job on homefs. */
+  readonly hasHomefs: boolean;
+  /** What the resume of its checkpoint prints. */
+  readonly notice: string;
+}
+
+/** Runs the release, and returns what it has stored and answered. */
+async function useRelease({ commit, labOptions, hasHomefs }: Release) {
+  const archive = await releasedHead(commit);
+  await lab.up('0', '--head', '--no-join', ...labOptions);
+  await join(archive);
+  await install();
+  await lab.on('head', 'plumpos', 'share', '--read-only', '/usr/share');
+  await lab.on('head', 'plumpos', 'ctl', 'set', 'lost-ttl', '77');
+  await alice(`plumpos auto on; plumpos mark start; ${BATCH} a 'b c'`);
+  await step('start --home');
+  if (hasHomefs) await step(`resume ${await stopAtCheckpoint()}`);
+  const fields = await fieldsOfAnswers();
+  const id = await stopAtCheckpoint();
+  return { id, fields, shares: await ask('shares'), history: await recordedJobs() };
+}
+
+async function stopAtCheckpoint(): Promise<string> {
+  const { id } = await save('--stop');
+  await step('ended');
+  return id;
+}
+
+export function testUpgradeFrom(release: Release): void {
+  let released: Awaited<ReturnType<typeof useRelease>>;
+  test.before(async () => {
+    released = await useRelease(release);
+    await join(path.join(finalFolder, 'head.tar.zst'));
+  });
+  test.after.always(() => lab[Symbol.asyncDispose]());
+
+  test.serial('the settings, the shares, the auto switch and the history are kept', async (t) => {
+    t.deepEqual(await ask('shares'), released.shares);
+    t.like(await ask('ctl'), { lostTtlSeconds: 77 });
+    t.like(await ask('auto'), { on: true });
+    t.true(released.history.length > 0);
+    t.deepEqual(await recordedJobs(), released.history);
+  });
+
+  test.serial("a batch continues the release's job log", async (t) => {
+    t.is(await alice(`${BATCH} a 'b c' d`), 'd');
+  });
+
+  test.serial("the release's checkpoint resumes, and the answers have the release's fields", async (t) => {
+    await step(`resume ${released.id}`);
+    const fields = await fieldsOfAnswers();
+    t.regex(await step('finish'), new RegExp(`^status 0\nthe output is right\n[^]*${release.notice}`));
+    t.deepEqual(
+      released.fields.filter((field) => !fields.includes(field)),
+      [],
+    );
+  });
+}
