@@ -69,15 +69,12 @@ test.serial('a job does not resume without a locked file that may be its result'
   );
 });
 
-for (const [where, file] of Object.entries({ 'on a node': '/etc/passwd', 'at home': '/usr/lib/os-release' }))
-  test.serial(
-    `a job ${where} is not stopped at a checkpoint if a mapping holds its lock on a system file`,
-    async (t) => {
-      const steps = 'plumpos ps --why; plumpos checkpoint --stop $job';
-      const output = await whileWaiting(STARTS[where], `system_lock ${file}`, steps);
-      t.regex(output, new RegExp(`(a mapping may hold a lock on ${file} .*){2}checked$`, 's'));
-    },
-  );
+for (const [where, file] of Object.entries({ 'on a node': '/etc/passwd', 'at home': '/tmp/program' }))
+  test.serial(`a job ${where} is not stopped at a checkpoint if a mapping holds its lock on ${file}`, async (t) => {
+    const steps = 'plumpos ps --why; plumpos checkpoint --stop $job';
+    const output = await whileWaiting(`cp /bin/true /tmp/program; ${STARTS[where]}`, `system_lock ${file}`, steps);
+    t.regex(output, new RegExp(`(a mapping may hold a lock on ${file} .*){2}checked$`, 's'));
+  });
 
 for (const where of ['on a node', 'at home'])
   test.serial(`a job stays ${where} if only one of two mappings of a file holds its lock`, async (t) => {
