@@ -1,6 +1,7 @@
 // Admits migrations: checks that a job can move, chooses its target and limits the concurrent migrations per member.
 import { sleep } from '../../../../common/base/clock.ts';
 import { messageOf, PlumpError } from '../../../../common/base/errors.ts';
+import { pollUntil } from '../../../../common/base/poll-until.ts';
 import { isUrgentReason, type OffloadRequest } from '../../../../common/model/job/guest.ts';
 import type { MoveProgress, MoveReport, WhyView } from '../../../../common/model/job/job.ts';
 import { obstacle, type Obstacle } from '../../../../common/model/obstacles/obstacle.ts';
@@ -24,6 +25,8 @@ const MAX_WAITING = 256;
 /** The maximum number of targets that are tried for `best`. */
 const MAX_TRIES = 3;
 const POLL_INTERVAL_MS = 100;
+/** How long a request waits for its job's start, which can last for days if the host is silent. */
+const START_TIMEOUT_MS = 30_000;
 /** How long a job is assumed to stay unmovable after a dump has shown that. Checking again costs a whole dump. */
 const PIN_MS = 600_000;
 /** The suffix of the `job.moved` event for each of the balancer's reasons. */
@@ -72,9 +75,10 @@ export class Mover {
   /**
    * Moves a job for `plumpos migrate`. A user cannot foresee an automatic migration, so the request waits for it. If
    * that migration takes the job where the user wants it, its report is the answer.
-   * @throws PlumpError as {@link move} does, but PLUMP_BUSY only while the job starts or another request is under way
+   * @throws PlumpError as {@link move} does, but PLUMP_BUSY only for a start that hangs or during another request
    */
   async moveOnRequest(job: Job, to: Destination): Promise<MoveReport> {
+    if (isStarting(job)) await this.#untilStarted(job);
     checkRunning(job);
     if (this.#requested.has(job.id)) throw alreadyMoving(job);
     this.#requested.add(job.id);
@@ -121,6 +125,7 @@ export class Mover {
 
   /** Runs `work` after any migration of the job that is in progress, and lets none begin until it has finished. */
   async withoutMoves<T>(job: Job, work: (isUrgent: () => boolean) => Promise<T>): Promise<T> {
+    if (isStarting(job)) await this.#untilStarted(job);
     while (!hasEnded(job) && this.#isTaken(job)) await sleep(this.#home.clock, POLL_INTERVAL_MS, this.#home.stop);
     checkRunning(job);
     this.#inProgress.add(job.id);
@@ -157,6 +162,17 @@ export class Mover {
     const to = this.#home.liveness.name(move.to);
     const views = step === 'precopy' || step === 'dump' ? await this.#home.host(job.host).list() : [];
     return { to, step, ...(step === 'precopy' && { round }), ...currentCopyIn(views, job)?.transfer };
+  }
+
+  /** The program runs before its host's answer reaches home, so a user may already have seen its files. */
+  async #untilStarted(job: Job): Promise<void> {
+    const { clock, stop: signal } = this.#home;
+    await pollUntil(() => !isStarting(job), {
+      clock,
+      signal,
+      intervalMs: POLL_INTERVAL_MS,
+      timeoutMs: START_TIMEOUT_MS,
+    });
   }
 
   #isTaken(job: Job): boolean {

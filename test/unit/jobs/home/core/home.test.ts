@@ -2,7 +2,7 @@
 import test from 'ava';
 import { violations } from '../../../../helpers/jobs/move-room/aftermath.ts';
 import { MoveRoom } from '../../../../helpers/jobs/move-room/move-room.ts';
-import { moveOf } from '#runtime/jobs/job/core/job.ts';
+import { type Job, moveOf } from '#runtime/jobs/job/core/job.ts';
 
 test('a job starts on the least loaded member, and an unreachable member is skipped', async (t) => {
   const room = new MoveRoom();
@@ -101,6 +101,17 @@ test('migration is refused to the current host, during another migration and for
       { on: 'n2', runs: true },
     ],
   );
+});
+
+test('a migration and a checkpoint wait for a job that is still starting', async (t) => {
+  for (const request of ['move', 'checkpoint']) {
+    const room = new MoveRoom();
+    void room.ask('n1');
+    while (room.home.jobs()[0]?.state.name !== 'starting') await room.clock.passGently(10);
+    const [job] = room.home.jobs() as [Job];
+    const answer = request === 'move' ? room.home.move(job, 'home') : room.home.checkpoints.take(job, { stops: false });
+    await t.notThrowsAsync(room.outcome<unknown>(answer), request);
+  }
 });
 
 test('migration to an unsuitable member fails with the reason and does not disturb the job', async (t) => {
