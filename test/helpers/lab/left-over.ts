@@ -23,8 +23,11 @@ const CHECKS = [
 const NODE_CHECK = 'grep -l "^Uid:.1000" /proc/[0-9]*/status 2>/dev/null | sed "s/^/process /"';
 const SERVES_FILES = 'grep -qs token /run/plumpos/file-servers.json';
 const HAS_LANES = 'ls /run/plumpos/guests | grep -q .';
-/** Ends a home's lanes and grants. Its hosts would otherwise keep their caches for an hour. */
-const END_LINGER = 'plumpos ctl set linger 0; sleep 1; plumpos ctl set linger 30';
+/**
+ * Ends a home's lanes and grants. Its hosts would otherwise keep their caches for an hour. A home polls the setting, so
+ * it must stay at 0 until they have ended.
+ */
+const END_LINGER = 'plumpos ctl set linger 0 >/dev/null && echo changed';
 const WAIT_SECONDS = 180;
 
 /** Waits until the members have cleaned up, and returns what is still there at the timeout. */
@@ -32,14 +35,18 @@ export async function leftOver(
   lab: LabUnderTest,
   { home, nodes }: { readonly home?: string; readonly nodes: readonly string[] },
 ): Promise<string[]> {
+  const changed: string[] = [];
   const ofMember = async (member: string): Promise<string[]> => {
     // A node may have been a home too.
     const lingers = member === home ? `${SERVES_FILES} || ${HAS_LANES}` : SERVES_FILES;
-    await lab.on(member, 'sh', '-c', `if ${lingers}; then ${END_LINGER}; fi`);
+    const isChanged = (await lab.on(member, 'sh', '-c', `if ${lingers}; then ${END_LINGER}; fi`)) !== '';
+    if (isChanged) changed.push(member);
     const script = [...CHECKS, ...(member === home ? [] : [NODE_CHECK]), 'true'].join('; ');
     const check = () => lab.on(member, 'sh', '-c', script);
     const text = await lab.poll(check, (found) => found === '', WAIT_SECONDS);
     return text.split('\n').flatMap((line) => (line === '' ? [] : [`${line} on ${member}`]));
   };
-  return (await Promise.all([home ?? [], nodes].flat().map(ofMember))).flat();
+  const left = await Promise.all([home ?? [], nodes].flat().map(ofMember));
+  for (const member of changed) await lab.on(member, 'plumpos', 'ctl', 'set', 'linger', '30');
+  return left.flat();
 }
