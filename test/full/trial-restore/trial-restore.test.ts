@@ -1,13 +1,12 @@
 // A checkpoint is tested without any harm to its job, and one that is unusable costs neither the job nor the one before.
 import test from 'ava';
-import { failAt, faultyAgents, goOn, hasFailedAt, killAgent } from '../../helpers/lab/agents.ts';
+import { agentsThatFail } from '../../helpers/jobs/faulty-move/blows.ts';
+import { failAt, goOn, hasFailedAt, killAgent } from '../../helpers/lab/agents.ts';
 import { checkpointSteps, RIGHT_FRAMES } from '../../helpers/policy/checkpoint-steps.ts';
 import { LabUnderTest, nativeOr } from '../../helpers/lab/lab.ts';
 import { testNothingLeftBehind, untilAllCanMigrate } from '../../helpers/lab/lab-fixtures.ts';
 import { aliceRuns, giveAlice } from '../../helpers/jobs/migration-checks.ts';
 
-const MEMBERS = ['head', 'n1', 'n2'];
-const ALL_ALIVE = MEMBERS.map((name) => `${name} alive`);
 const UNHARMED = 'looked 1\nstatus 0';
 const WORK = '/home/alice/passage/work';
 
@@ -26,8 +25,7 @@ const reached = (name: string, place: string) => lab.until(() => hasFailedAt(lab
 
 test.before(async () => {
   await lab.up('2', '--head', ...nativeOr());
-  await faultyAgents(lab, MEMBERS);
-  await lab.settle('head', ALL_ALIVE);
+  await agentsThatFail(lab);
   await untilAllCanMigrate(lab);
   await lab.on('head', 'plumpos', 'ctl', 'stay');
   // The second trial is then on n1.
