@@ -21,6 +21,11 @@ async function alice(script: string): Promise<string> {
 
 /** A directory whose record belongs to an earlier job is a lane that waits. */
 async function untilLanes(name: string, count: number): Promise<void> {
+  // A job stays in the journal until home has its host's answer about the lane. No job gets the lane before that.
+  await lab.until(
+    () => lab.on('head', 'sh', '-c', 'ls /run/plumpos/jobs /var/lib/plumpos/jobs | grep -F .json; true'),
+    (found) => found === '',
+  );
   const script = `cd /run/plumpos/guests; for at in *; do [ ! -e "$at" ] || grep -qs "\\"id\\":\\"\${at%-*}" "$at/record.json" || echo; done | wc -l`;
   await lab.until(
     () => lab.on(name, 'sh', '-c', script),
@@ -111,15 +116,14 @@ test.serial('jobs with other needs follow each other in one lane', async (t) => 
 
 test.serial('a job in a lane is listed, signalled and migrated, and outlives both agents and relays', async (t) => {
   const address = await leaveLane('n1');
-  const job = `trap "echo signalled" USR1; echo $$ >pid; until [ -e go ]; do sleep 0.1; done; hostname -I`;
+  const job = `trap "echo signalled; : >heard" USR1; echo $$ >pid; until [ -e go ]; do sleep 0.1; done; hostname -I`;
   const ended = alice(`rm -f pid go; plumpos run --on n1 sh -c '${job}' | xargs`);
   const pid = await alice('until [ -s pid ]; do sleep 0.1; done; cat pid');
   t.regex(await alice('plumpos ps'), new RegExp(`^ *${pid} .* n1 `, 'm'));
   for (const name of ['n1', 'head']) await lab.on(name, 'sh', '-c', `${killAgent(name === 'head')}; ${KILL_RELAY}`);
   await alice(`until plumpos migrate ${pid} n2 2>/dev/null; do kill -0 ${pid} || exit; sleep 1; done`);
-  await alice(
-    `plumpos migrate ${pid} head && plumpos migrate ${pid} n1 && kill -USR1 ${pid}; sleep 1; touch go; rm pid`,
-  );
+  const signal = `kill -USR1 ${pid} && timeout 120 sh -c 'until [ -e heard ]; do sleep 0.1; done'`;
+  await alice(`plumpos migrate ${pid} head && plumpos migrate ${pid} n1 && ${signal}; touch go; rm pid`);
   t.is(await ended, `signalled ${address}`);
 });
 
