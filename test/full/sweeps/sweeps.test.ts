@@ -131,9 +131,10 @@ test.serial(
   async (t) => {
     const sh = userShell(lab, 'killed');
     // Job 2 has failed before, and job 3 fails in this sweep. Only the first is for --resume-failed.
-    const job = `'echo {} >>runs; sleep 0.2; echo {}; [ ! -e fail.{} ]'`;
+    // The last jobs are held, so that the sweep is still there for each fault.
+    const job = `'echo {} >>runs; sleep 0.2; [ {} -le 100 ] || ${HELD}; echo {}; [ ! -e fail.{} ]'`;
     await sh(`touch fail.2; plumpos batch --joblog log ${job} ::: 1 2 >/dev/null 2>&1; mv fail.2 fail.3; rm runs`);
-    const number = await sh(`seq 120 | plumpos batch --detach -j4 --joblog log --resume-failed ${job}`);
+    const number = await sh(`touch hold; seq 120 | plumpos batch --detach -j4 --joblog log --resume-failed ${job}`);
     const followed = sh(`plumpos sweeps output --follow ${number}`);
     const kill = (name: string) => `pkill -KILL -u alice -f 'tools.cjs interna[l]-${name}'`;
     const faults = [
@@ -142,10 +143,13 @@ test.serial(
       killAgent(true),
       'systemctl stop plumpos; systemctl start plumpos',
     ];
+    // A fault would repeat job 3 if it were not in the log yet.
+    await sh.until('cut -f 1 log | grep -cx 3', '1');
     for (const [index, fault] of faults.entries()) {
       await sh.until(`[ $(wc -l <log) -gt ${20 * (index + 1)} ] && echo reached`, 'reached');
       await lab.on('head', 'sh', '-c', fault);
     }
+    await sh('rm hold');
     t.deepEqual(sorted(await followed), numbers(120).slice(1));
     t.deepEqual(sorted(await sh('tail -n +4 log | cut -f 1')), numbers(120).slice(1));
     t.is(await sh('grep -cx 3 runs'), '1');
@@ -184,8 +188,9 @@ test.serial(
     const [plain, again] = ids.split('\n');
     const pending = await sh(`sbatch --parsable -d afterany:${plain} -o pending --wrap 'echo ran'`);
     await sh.until('cat plain again | xargs', 'start 0 start 0');
+    const holdLast = '[ {} -lt 200 ] || while [ -e ~/running ]; do sleep 0.1; done';
     const number = await sh(
-      `seq 200 | plumpos batch --detach --joblog log 'echo {} >>~/runs; sleep 0.1; echo {} >result.{}; echo {}'`,
+      `seq 200 | plumpos batch --detach --joblog log 'echo {} >>~/runs; sleep 0.1; ${holdLast}; echo {} >result.{}; echo {}'`,
     );
     await sh.until('[ $(wc -l <log) -gt 100 ] && echo reached', 'reached');
     await lab.on('head', 'sh', '-c', CUT_DISKS);
