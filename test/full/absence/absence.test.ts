@@ -4,6 +4,7 @@ import { settled } from '../../helpers/jobs/faulty-move/blows.ts';
 import { killAgent, signalAgent } from '../../helpers/lab/agents.ts';
 import { labForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
 import { userShell } from '../../helpers/lab/user-shell.ts';
+import { jobsOf } from '../../helpers/policy/loops.ts';
 
 const lab = labForJobs();
 const sh = userShell(lab, 'absence');
@@ -21,6 +22,11 @@ async function start(name, options, script) {
   const program = `sh -c 'ready() { : >${name}.ready; }; ${script}'`;
   const ended = sh.try(`plumpos run --now ${options} ${program} >>${name}.out 2>>${name}.err`);
   await sh.until(`ls ${name}.ready || { cat ${name}.err; plumpos ps; }`, `${name}.ready`);
+  // The program runs before home has its host's answer, which a cut would lose.
+  await lab.until(
+    () => jobsOf(lab),
+    (jobs) => jobs.every(({ state }) => state !== 'starting'),
+  );
   return async () => [(await ended).status, await sh(`cat ${name}.out`), await sh(`cat ${name}.err`)];
 }
 

@@ -18,7 +18,7 @@ const resultOf = (ids: string) => `sacct -nXP -o state,exitcode -j ${ids} | xarg
 let limited = '';
 
 test.serial('a job with a time limit starts', async (t) => {
-  const script = `#!/bin/sh\n#SBATCH -t 0:05 --signal=B:USR1@55 -w n2 -o limited\ntrap 'echo warned' USR1\nwhile :; do sleep 1; done`;
+  const script = `#!/bin/sh\n#SBATCH -t 0:05 --signal=B:USR1@30 -w n2 -o limited\ntrap 'echo warned' USR1\nwhile :; do sleep 1; done`;
   limited = await sh(`${scriptFile('limited.sh', script)}sbatch --parsable limited.sh`);
   await sh.until(`squeue -h -j ${limited} -o %T%N`, 'RUNNINGn2');
   t.is(await sh(`squeue -h -j ${limited} -o %l`), '1:00');
