@@ -228,7 +228,10 @@ test.serial('the power button makes a node leave, and after a restart it rejoins
   // Give the other members time to store the setting.
   await lab.pause(10_000);
   await lab.ok('off', 'n1');
-  t.true((await lab.states('head')).includes('n1 left'));
+  await lab.until(
+    () => lab.states('head'),
+    (states) => states.includes('n1 left'),
+  );
   await lab.ok('start', 'n1', 'n2');
   for (const name of all) {
     const living = async () => (await lab.states(name)).filter((state) => state.endsWith(' alive'));
