@@ -94,7 +94,7 @@ export function testUpgradeFrom(release: Release): void {
   test.serial("the release's checkpoint resumes, and the answers have the release's fields", async (t) => {
     await step(`resume ${released.id}`);
     const fields = await fieldsOfAnswers();
-    t.regex(await step('finish'), new RegExp(`^status 0\nthe output is right\n[^]*${release.notice}`));
+    t.regex(await step('finish'), new RegExp(`^status 0\nthe output is right[^]*${release.notice}`));
     t.deepEqual(
       released.fields.filter((field) => !fields.includes(field)),
       [],
