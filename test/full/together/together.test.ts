@@ -8,6 +8,7 @@ import { type Habit, HABIT_PACKAGES, HABITS, SCRATCH_BY_PID } from './habits.ts'
 
 const XARGS = 'seq 8 | xargs -P 4 -I {} sh -c "$(cat command)"';
 const BATCH = 'seq 8 | timeout 120 plumpos batch --joblog joblog "$(cat command)"';
+const MAX_SWEEPS = 3;
 
 const lab = new LabUnderTest();
 const nativeTest = CAN_RUN_NATIVE ? test.serial : test.serial.skip;
@@ -30,8 +31,14 @@ for (const [index, habit] of HABITS.entries())
   nativeTest(`a sweep equals xargs -P with ${habit.name}`, async (t) => {
     const plain = await resultOf(habit, `plain-${index}`, XARGS);
     t.not(plain, '');
-    t.is(await resultOf(habit, `batch-${index}`, BATCH), plain);
-    t.is(await userShell(lab, `batch-${index}`)('tail -n +2 joblog | cut -f 2 | sort -u | wc -l'), '3');
+    // A member that stalls for a moment gets none of eight short jobs. Each sweep must be right all the same.
+    let members = '';
+    for (let run = 0; members !== '3' && run < MAX_SWEEPS; run++) {
+      const directory = `batch-${index}-${run}`;
+      t.is(await resultOf(habit, directory, BATCH), plain);
+      members = await userShell(lab, directory)('tail -n +2 joblog | cut -f 2 | sort -u | wc -l');
+    }
+    t.is(members, '3');
   });
 
 nativeTest('an array of a job file equals xargs -P with a file named by PID', async (t) => {
