@@ -50,6 +50,8 @@ export const C_CONSTANTS = {
   /** The range of the ids that a node gives to the users of other homes in /mfs. */
   FIRST_ANONYMOUS_ID: 0x7000_0000,
   MAX_ANONYMOUS_IDS: 10_000,
+  /** The inotify watches of a file server count for this id plus its port. No account has such an id. */
+  FIRST_WATCHER_ID: 0x7100_0000,
   INTERPRETER_COMMANDS,
   LEAK_CHECKERS,
   ...CLUE_MARKS,

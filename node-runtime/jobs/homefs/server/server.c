@@ -17,7 +17,6 @@
 #include "cache/recalls.h"
 #include "cache/rest.h"
 #include "cache/watches.h"
-#include "cache/watching.h"
 #include "dispatch.h"
 #include "handover.h"
 #include "locks.h"
@@ -26,7 +25,7 @@
 
 /* Enough for all handles, their locks and the nodes that stay open. */
 enum { MAX_DESCRIPTORS = 4 * MAX_HANDLES };
-enum { POLL_WIRE, POLL_LISTENER, POLL_NEWCOMER, POLL_CHANGES, POLL_BUDGET, POLL_WORKERS, POLL_CONTROL, POLL_COUNT };
+enum { POLL_WIRE, POLL_LISTENER, POLL_NEWCOMER, POLL_CHANGES, POLL_WORKERS, POLL_CONTROL, POLL_COUNT };
 
 static int listen_from(struct sockaddr_in6 address)
 {
@@ -102,9 +101,9 @@ void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host,
 	struct newcomer newcomer = { .fd = -1 };
 	int listener = listen_from(*address);
 	server_raise_limit();
+	watches_open(handover_port);
 	become(account, OOM_PROTECTED);
 	server_start(1);
-	watches_start();
 	struct pollfd fds[POLL_COUNT] = {
 		[POLL_LISTENER] = { listener, POLLIN, 0 },
 		[POLL_WORKERS] = { workers_start(), POLLIN, 0 },
@@ -118,14 +117,11 @@ void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host,
 		if (is_resting && fds[POLL_WIRE].fd < 0)
 			die("the idle host is gone");
 		fds[POLL_CHANGES] = (struct pollfd){ watches_fd, POLLIN, 0 };
-		fds[POLL_BUDGET] = (struct pollfd){ watches_budget_fd, POLLIN, 0 };
 		fds[POLL_NEWCOMER] = (struct pollfd){ newcomer.fd, POLLIN, 0 };
 		if (poll(fds, POLL_COUNT, timeout_ms) < 0)
 			continue;
 		if (fds[POLL_CHANGES].revents != 0)
 			changes_read(NULL);
-		if (fds[POLL_BUDGET].revents != 0)
-			watching_review();
 		if (fds[POLL_WORKERS].revents != 0)
 			workers_collect();
 		if (fds[POLL_WIRE].revents & ~POLLOUT)

@@ -1,4 +1,4 @@
-// A host gets no more than the user has at home, and takes only a part of her inotify watches.
+// A host gets no more than the user has at home, and takes none of her inotify watches.
 import { readdirSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import test from 'ava';
@@ -46,7 +46,7 @@ for (const [level, expected] of [
     t.is(await rig.sh(script), expected);
   });
 
-test.serial('the servers of a user share a quarter of her watches, and a large find does not keep them', async (t) => {
+test.serial('a server has a quarter of the limit of watches, and a large find does not keep them', async (t) => {
   await using rig = await HomefsRig.open();
   await rig.pretend('fs/inotify/max_user_watches', 2048);
   await rig.sh('mkdir home/many; touch home/many/{1..1000} home/later');
@@ -55,8 +55,7 @@ test.serial('the servers of a user share a quarter of her watches, and a large f
     hosts.push(await rig.addHost({ [name]: 'home' }));
     t.is(await rig.sh(`stat -f ${name} >/dev/null; find ${name}/many -empty | wc -l`), '1000\n');
   }
-  const counts = hosts.map(watchesOf);
-  t.true(counts.reduce((sum, count) => sum + count) <= 2048 / 4 && counts.every((count) => count > 0), `${counts}`);
+  t.deepEqual(hosts.map(watchesOf), [512, 512, 512]);
   // The host would keep the attributes of an unwatched file for a second.
   await rig.sh('stat a/later');
   await wait(1200);
@@ -65,4 +64,18 @@ test.serial('the servers of a user share a quarter of her watches, and a large f
   await rig.sh('stat -c %s a/later');
   t.deepEqual(link.requests, []);
   t.is(await rig.sh('rm home/many/1; echo 1 >home/many/2; stat -f a >/dev/null; du -b a/many/[12]'), '2\ta/many/2\n');
+});
+
+test.serial('each of 50 hosts has watches for all of its files', async (t) => {
+  t.timeout(600_000);
+  await using rig = await HomefsRig.open();
+  // These are the limits of a head with 8 GB.
+  await rig.pretend('fs/inotify/max_user_watches', 65_536);
+  await rig.pretend('fs/inotify/max_user_instances', 128);
+  await rig.sh('mkdir home/many; touch home/many/{1..600}');
+  const hosts: Host[] = [];
+  for (let number = 0; number < 50; number++) hosts.push(await rig.addHost({ [`host${number}`]: 'home' }));
+  t.regex(await rig.sh('for host in host*; do stat -c %s $host/many/{1..600}; done | uniq -c'), /^ *30000 0\n$/);
+  t.deepEqual(new Set(hosts.map(watchesOf)), new Set([602]));
+  t.is(await rig.sh('echo 1 >home/many/7; stat -f host* >/dev/null; stat -c %s host*/many/7 | uniq'), '2\n');
 });

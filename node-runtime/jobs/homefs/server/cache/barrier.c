@@ -4,7 +4,6 @@
 #include "../covered.h"
 #include "changes.h"
 #include "invalidations.h"
-#include "watching.h"
 
 static void update_covered_nodes(void)
 {
@@ -23,7 +22,6 @@ static void update_covered_nodes(void)
 
 void barrier_run(void)
 {
-	watching_review();
 	if (covered_take_change())
 		update_covered_nodes();
 	changes_check_unsure();

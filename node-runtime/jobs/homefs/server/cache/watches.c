@@ -6,30 +6,56 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "../../process.h"
 #include "../volumes.h"
-#include "watch-budget.h"
 
-enum { BUCKETS = 1 << 14 };
+enum { BUCKETS = 1 << 14, MAX_WATCHES = 1 << 16, REMOVALS_PER_READ = 256 };
 
-int watches_fd = -1, watches_budget_fd = -1;
+int watches_fd = -1;
 
 /* A directory is always more recently used than the files in it, so it loses its watch after them. */
 static struct list by_watch[BUCKETS], by_use;
-static unsigned count;
+static unsigned count, max_count;
+static int instance = -1;
+
+/*
+ * The kernel counts an instance and its watches for the effective user who has created it. Each server therefore uses
+ * an id of its own, and takes nothing from the user's programs or from her other servers. If a container lacks that
+ * id, the instance counts for root.
+ */
+void watches_open(unsigned port)
+{
+	uid_t own = geteuid();
+	int has_changed = seteuid(FIRST_WATCHER_ID + port) == 0;
+	instance = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+	if (has_changed && seteuid(own) < 0)
+		die("cannot become the user %u again", (unsigned)own);
+	unsigned quarter = read_setting("/proc/sys/fs/inotify/max_user_watches") / 4;
+	max_count = quarter < MAX_WATCHES ? quarter : MAX_WATCHES;
+	watches_start();
+}
 
 void watches_start(void)
 {
-	if ((watches_budget_fd = budget_join()) >= 0 && (watches_fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC)) >= 0)
-		budget_review();
+	watches_fd = instance;
 }
 
+static void discard_events(void)
+{
+	char events[8192];
+	while (read(instance, events, sizeof events) > 0)
+		continue;
+}
+
+/* Each removal queues an event, and an overflow of the queue would cost the host its whole cache. */
 void watches_stop(void)
 {
-	while (count > 0)
+	while (count > 0) {
 		watches_remove(LIST_ITEM(by_use.next, struct node, by_watch_use));
-	close(watches_fd);
-	watches_fd = watches_budget_fd = -1;
-	budget_leave();
+		if (count % REMOVALS_PER_READ == 0)
+			discard_events();
+	}
+	watches_fd = -1;
 }
 
 struct list *watches_near(int watch)
@@ -85,9 +111,9 @@ struct node *watches_oldest(void)
 	return count == 0 ? NULL : LIST_ITEM(by_use.previous, struct node, by_watch_use);
 }
 
-unsigned watches_count(void)
+int watches_have_room(void)
 {
-	return count;
+	return count < max_count;
 }
 
 int watches_cover(const struct node *node)

@@ -2,7 +2,6 @@
 #include "watching.h"
 
 #include "changes.h"
-#include "watch-budget.h"
 #include "watches.h"
 
 enum { MAX_DEPTH = 256 };
@@ -19,14 +18,6 @@ static int evict_one(void)
 	return 1;
 }
 
-void watching_review(void)
-{
-	watching_begin_request();
-	for (unsigned max = budget_review(); watches_count() > max && evict_one();)
-		continue;
-	budget_cover(watches_count());
-}
-
 void watching_begin_request(void)
 {
 	request_number++;
@@ -36,7 +27,7 @@ static void add(struct node *node)
 {
 	if (!watches_can_add(node))
 		return;
-	if (!budget_cover(watches_count() + 1) && !evict_one())
+	if (!watches_have_room() && !evict_one())
 		return;
 	if (watches_add(node) == 0)
 		changes_gain_watch(node);

@@ -4,9 +4,6 @@
 
 #include "nodes.h"
 
-/* Gives up the watches beyond this server's part of the budget. */
-void watching_review(void);
-
 /* Call it before each request. The watches that one request uses do not displace each other. */
 void watching_begin_request(void);
 
