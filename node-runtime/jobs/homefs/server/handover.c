@@ -6,14 +6,12 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "../control.h"
 #include "../process.h"
 #include "cache/host-cache.h"
 #include "holders.h"
+#include "loans.h"
 #include "mapped-locks.h"
 #include "ranges.h"
-
-unsigned handover_port;
 
 static void describe(struct holder *holder, const struct fuse_file_lock *range, struct homefs_lock *lock)
 {
@@ -26,7 +24,7 @@ static void describe(struct holder *holder, const struct fuse_file_lock *range, 
 	lock->type = range->type;
 	lock->start = range->start;
 	lock->end = range->end;
-	lock->ticket = (struct homefs_ticket){ .secret = holder->secret, .port = handover_port };
+	lock->ticket = (struct homefs_ticket){ .secret = holder->secret, .port = server_port };
 }
 
 /* A host opens system files by itself, so no server learns when their mappings end. */
@@ -56,34 +54,6 @@ int handover_list(struct node *node, uint64_t handle, struct homefs_lock *lock, 
 	return -ENOENT;
 }
 
-int handover_lend(uint64_t secret)
-{
-	LIST_EACH (link, &all_holders) {
-		struct holder *holder = LIST_ITEM(link, struct holder, by_server);
-		if (secret != 0 && holder->secret == secret) {
-			holder->is_shared = 1;
-			return fcntl(holder->fd, F_DUPFD_CLOEXEC, 0);
-		}
-	}
-	errno = ENOLCK;
-	return -1;
-}
-
-int handover_borrow(const struct node *node, const struct homefs_ticket *ticket, int *fd)
-{
-	struct control_message message = { .type = CONTROL_BORROW, .secret = ticket->secret };
-	struct file_state state;
-	int error = control_call(FD_PATH((int)ticket->port), &message, fd);
-	if (error != 0)
-		return error;
-	error = file_state_at(*fd, "", &state) < 0 ? errno : 0;
-	if (error != 0 || !node_matches(node, &state)) {
-		close(*fd);
-		*fd = -1;
-	}
-	return error;
-}
-
 int handover_adopt(struct node *node, uint64_t handle, const struct homefs_adoption *adoption, uint32_t shim)
 {
 	const struct homefs_ticket *ticket = &adoption->ticket;
@@ -92,7 +62,7 @@ int handover_adopt(struct node *node, uint64_t handle, const struct homefs_adopt
 	LIST_EACH (link, &node->lock_holders)
 		if (ticket->port != 0 && LIST_ITEM(link, struct holder, link)->borrowed_secret == ticket->secret)
 			return 0;
-	int error = ticket->port == 0 ? 0 : handover_borrow(node, ticket, &fd);
+	int error = ticket->port == 0 ? 0 : loans_borrow(node, ticket, &fd);
 	if (error != 0)
 		return -error;
 	struct holder *holder = holders_expect(node, adoption->is_flock ? HOLDS_FLOCK : HOLDS_RANGES, handle, fd);

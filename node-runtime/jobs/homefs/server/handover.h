@@ -8,18 +8,9 @@
 #include "native/homefs-calls.h"
 #include "request.h"
 
-/* The server's port, which also names its control socket. */
-extern unsigned handover_port;
-
 /* `shim` is the caller's PID. These return 0 or a negative errno. */
 int handover_list(struct node *node, uint64_t handle, struct homefs_lock *lock, uint32_t shim);
 int handover_adopt(struct node *node, uint64_t handle, const struct homefs_adoption *adoption, uint32_t shim);
-
-/* Returns a duplicate of the descriptor that holds the locks with this secret, or -1 with errno. */
-int handover_lend(uint64_t secret);
-
-/* A deleted file is restored as a copy, whose locks are new ones. `fd` is -1 then. Returns 0 or an errno. */
-int handover_borrow(const struct node *node, const struct homefs_ticket *ticket, int *fd);
 
 /* Returns the number of the job's owners that hold a lock. With `owns`, their locks are no longer shared. */
 unsigned handover_count(uint32_t job, int owns);

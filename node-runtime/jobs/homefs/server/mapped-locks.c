@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 
-#include "handover.h"
+#include "loans.h"
 #include "ranges.h"
 
 enum { MAX_QUEUED = 256 };
@@ -59,7 +59,7 @@ static int add(struct node *node, enum holder_kind kind, const struct homefs_map
                const struct fuse_file_lock *lock)
 {
 	const struct homefs_ticket *ticket = &wanted->adoption.ticket;
-	int fd = -1, error = ticket->port == 0 ? 0 : handover_borrow(node, ticket, &fd), is_borrowed = fd >= 0;
+	int fd = -1, error = ticket->port == 0 ? 0 : loans_borrow(node, ticket, &fd), is_borrowed = fd >= 0;
 	if (error != 0)
 		return -error;
 	int access = kind == HOLDS_RANGES && lock->type == F_WRLCK ? O_RDWR : O_RDONLY;

@@ -18,7 +18,7 @@
 #include "cache/rest.h"
 #include "cache/watches.h"
 #include "dispatch.h"
-#include "handover.h"
+#include "loans.h"
 #include "locks.h"
 #include "volumes.h"
 #include "workers.h"
@@ -31,12 +31,12 @@ static int listen_from(struct sockaddr_in6 address)
 {
 	int fd = socket(AF_INET6, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int));
-	for (handover_port = ntohs(address.sin6_port);; handover_port++) {
-		address.sin6_port = htons((uint16_t)handover_port);
+	for (server_port = ntohs(address.sin6_port);; server_port++) {
+		address.sin6_port = htons((uint16_t)server_port);
 		if (bind(fd, (struct sockaddr *)&address, sizeof address) == 0 && listen(fd, 4) == 0)
 			return fd;
-		if (errno != EADDRINUSE || handover_port >= LAST_FILE_PORT)
-			die("cannot listen on port %u: %s", handover_port, strerror(errno));
+		if (errno != EADDRINUSE || server_port >= LAST_FILE_PORT)
+			die("cannot listen on port %u: %s", server_port, strerror(errno));
 	}
 }
 
@@ -76,7 +76,7 @@ static int obey(const struct control_message *message, int *fd)
 		rest_end();
 		return 0;
 	}
-	return (*fd = handover_lend(message->secret)) < 0 ? errno : 0;
+	return (*fd = loans_lend(message->secret)) < 0 ? errno : 0;
 }
 
 void server_raise_limit(void)
@@ -101,15 +101,15 @@ void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host,
 	struct newcomer newcomer = { .fd = -1 };
 	int listener = listen_from(*address);
 	server_raise_limit();
-	watches_open(handover_port);
+	watches_open(server_port);
 	become(account, OOM_PROTECTED);
 	server_start(1);
 	struct pollfd fds[POLL_COUNT] = {
 		[POLL_LISTENER] = { listener, POLLIN, 0 },
 		[POLL_WORKERS] = { workers_start(), POLLIN, 0 },
-		[POLL_CONTROL] = { control_listen(FD_PATH((int)handover_port), obey), POLLIN, 0 },
+		[POLL_CONTROL] = { control_listen(FD_PATH((int)server_port), obey), POLLIN, 0 },
 	};
-	announce(handover_port);
+	announce(server_port);
 	for (;;) {
 		int timeout_ms = locks_retry();
 		fds[POLL_WIRE] = wire_flush();
