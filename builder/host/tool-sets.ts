@@ -23,6 +23,8 @@ export const TOOL_SETS = {
     'gcc',
     'musl-dev',
     'linux-libc-dev',
+    'libzstd-dev',
+    'libsodium-dev',
   ],
   /** The tools that compile the 32-bit image from source. cross-tools.ts makes them run without being installed. */
   cross: [
@@ -60,7 +62,7 @@ export const TOOL_SETS = {
   /** The linter for shell scripts. */
   lint: ['shellcheck'],
   /** The formatter and the linter for C. Their dependencies include the headers of glibc. */
-  clang: ['clang-format-14', 'clang-tidy-14'],
+  clang: ['clang-format-14', 'clang-tidy-14', 'libzstd-dev', 'libsodium-dev'],
   /** lintian, and the shells that plumpos.deb has completions for. Tests use this tree as their root file system. */
   packaging:
     'lintian zsh fish base-files bash coreutils dash dpkg findutils grep gzip libc-bin ncurses-base sed tar'.split(' '),

@@ -36,6 +36,12 @@ export const IMAGE_PROGRAMS = C_PROGRAMS.filter((name) => !NATIVE_LAB_PROGRAMS.i
 const SHARED = 'node-runtime/system/native';
 export const TRACERS: readonly CProgram[] = ['capture', 'dump-pipes.so', 'freeze', 'guard', 'restore-tty.so'];
 
+/** The static libraries of Debian that programs are linked with, by package. A 32-bit program does without them. */
+export const STATIC_LIBRARIES = {
+  'libzstd-dev': 'usr/lib/x86_64-linux-gnu/libzstd.a',
+  'libsodium-dev': 'usr/lib/x86_64-linux-gnu/libsodium.a',
+} as const;
+
 /** The include path and the shared constants, for a compiler that runs in the checkout's root. */
 export const PREPROCESSOR_FLAGS: readonly string[] = [
   '-Inode-runtime',

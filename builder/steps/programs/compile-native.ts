@@ -14,6 +14,7 @@ import {
   isLibrary,
   PREPROCESSOR_FLAGS,
   sourcesOf,
+  STATIC_LIBRARIES,
   TRACERS,
 } from './c-programs.ts';
 
@@ -46,7 +47,8 @@ const LIBRARY_FLAGS = ['-fPIC', '-fno-stack-protector'];
  * @returns the directory that contains the programs.
  */
 export async function compileNative(cache: StepCache, tools: Tools, root: string): Promise<StepResult> {
-  const versions = [findGcc(tools).libraryPackage, 'binutils', 'musl-dev', 'linux-libc-dev'].map(
+  const toolchain = [findGcc(tools).libraryPackage, 'binutils', 'musl-dev', 'linux-libc-dev'];
+  const versions = [...toolchain, ...Object.keys(STATIC_LIBRARIES)].map(
     (name) => tools.packages.find((pkg) => pkg.name === name)?.version ?? '',
   );
   const inputs = {
@@ -108,6 +110,7 @@ function includes(tools: Tools): string[] {
 async function link(tools: Tools, objects: readonly string[], out: string): Promise<void> {
   const musl = (file: string) => tools.path(`${MUSL_LIB}/${file}`);
   const libraries = [
+    ...Object.values(STATIC_LIBRARIES).map((file) => tools.path(file)),
     '--start-group',
     musl('libc.a'),
     tools.path(`${findGcc(tools).directory}/libgcc.a`),

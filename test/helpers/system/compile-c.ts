@@ -7,6 +7,7 @@ import { cacheFolder } from '#builder/cache/cache-folder.ts';
 import { StepCache } from '#builder/cache/step-cache.ts';
 import { findGcc } from '#builder/host/gcc.ts';
 import type { Tools } from '#builder/host/tool-tree.ts';
+import { STATIC_LIBRARIES } from '#builder/steps/programs/c-programs.ts';
 import { testTools } from '../common/test-tools.ts';
 
 export interface CompileOptions {
@@ -47,7 +48,8 @@ export async function compileC(out: string, sources: readonly string[], options:
     ...unchecked.map((source) => cachedObject(trees.tools, [...all, source], cwd)),
   ]);
   mkdirSync(path.dirname(out), { recursive: true });
-  const inputs = [...(options.linkFlags ?? []), ...objects];
+  const archives = Object.values(STATIC_LIBRARIES).map((file) => trees.tools.path(file));
+  const inputs = [...(options.linkFlags ?? []), ...objects, ...archives];
   if (isLibrary) return void (await trees.tools.run('ld', ['-shared', '-o', out, ...inputs]));
   if (options.isStatic === true) return await linkStatic(trees, inputs, out);
   await link(trees, [...inputs, ...(fuzz ? libFuzzer(await testTools('fuzzer')) : [])], out, sanitize);
