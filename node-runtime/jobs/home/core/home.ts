@@ -175,7 +175,7 @@ export class Home implements Disposable {
       this.#inBackground(table.update(job));
     }
     // The host's report of the exit may have come first, and it does not say that the job was killed.
-    if (status > SIGNALLED_STATUS) this.#inBackground(access.killed(job));
+    if (status > SIGNALLED_STATUS) this.#inBackground(access.signalled(job));
     const advice = successor === undefined ? hooks.map((hook) => hook.exited?.(job, status)) : [];
     return (
       [sigillAdvice(job, status, members()), ...advice].filter((text) => text !== undefined).join('; ') || undefined

@@ -11,6 +11,8 @@ export interface Recovery extends Omit<Losses, 'reason'> {
 }
 
 export interface Ended {
+  /** The job's tasks are known to be gone. */
+  readonly exited: boolean;
   /** The job's tasks exited by themselves, and no signal killed the program. */
   readonly isClean: boolean;
   /** The target of the migration that was in progress. */

@@ -145,7 +145,7 @@ export class JobLife {
     const current =
       job.generation === 0 ? [] : [{ member: job.host, generation: job.generation, runs: !exited, exited }];
     change(job, { staleCopies: withStale(job.staleCopies, ...current, ...targetCopy(job)) });
-    this.#close(job, end, { isClean });
+    this.#close(job, end, { exited, isClean });
     return this.#home.table.update(job);
   }
 
@@ -165,7 +165,7 @@ export class JobLife {
       losses: { ...job.losses, ...counts, reason },
     };
     this.#home.table.replace(job, next);
-    this.#close(job, { status: FAILURE_STATUS, text: reason }, { isClean: false, next });
+    this.#close(job, { status: FAILURE_STATUS, text: reason }, { exited: false, isClean: false, next });
   }
 
   /** ended → ended. Adds a status or an explanation that has arrived after the end. */

@@ -111,21 +111,26 @@ export class Access implements JobHook {
     });
   }
 
-  /** Records how a job has ended. Its host keeps the user's access only after a clean end. Call `settle` next. */
-  ended(job: Job, { isClean, target }: Ended): void {
+  /**
+   * Records how a job has ended. Its host keeps the user's access only after a clean end, and its cache after any end
+   * that is confirmed. Call `settle` next.
+   */
+  ended(job: Job, { exited, isClean, target }: Ended): void {
     for (const member of [job.host, ...(target === undefined ? [] : [target])]) {
       const lease = this.#leases.get(userKey(member, job.spec.user));
       if (lease === undefined || (member !== target && !usesServer(this.#deps.self, job, member))) continue;
-      lease.mayLinger = isClean;
+      lease.mayLinger = exited;
+      lease.isCutShort = !isClean;
       lease.idleSince = undefined;
       // This starts the linger now, so that a slow answer to `discard` does not prolong it.
       if (isClean) this.#wanted(member, job.spec.user);
     }
   }
 
-  /** Ends the linger after a job whose end had already been recorded as clean. */
-  async killed(job: Job): Promise<void> {
-    this.ended(job, { isClean: false, target: undefined });
+  /** Ends the access that lingers after a job whose end may already have been recorded as clean. */
+  async signalled(job: Job): Promise<void> {
+    const lease = this.#leases.get(userKey(job.host, job.spec.user));
+    if (lease !== undefined && usesServer(this.#deps.self, job, job.host)) lease.isCutShort = true;
     // While the job has a copy, its removal does the rest.
     if (job.staleCopies.length === 0) await this.#withdraw({ member: job.host, user: job.spec.user });
   }
@@ -161,7 +166,11 @@ export class Access implements JobHook {
   }
 
   async #grant(member: string, user: JobUser, mounts?: readonly HomeMount[]): Promise<GrantedAccess> {
-    const lease = Object.assign(this.#leaseOf(member, user), { mayLinger: true, idleSince: undefined });
+    const lease = Object.assign(this.#leaseOf(member, user), {
+      mayLinger: true,
+      isCutShort: false,
+      idleSince: undefined,
+    });
     return (lease.access = await this.#deps.kernel.grant(member, user, mounts));
   }
 

@@ -9,8 +9,10 @@ export interface Lease {
   readonly user: JobUser;
   /** Missing if an earlier agent made the grant. */
   access?: GrantedAccess;
-  /** False after a job was killed or lost there, and once the linger is over. */
+  /** False after a job whose end is not confirmed, and once the host's time to rest is over. */
   mayLinger: boolean;
+  /** A signal has ended the last job, so the host rests at once. */
+  isCutShort?: boolean;
   /** When the last job went, on the monotonic clock. */
   idleSince: number | undefined;
 }
@@ -27,7 +29,7 @@ export interface LingerDeps {
 
 /** How often a linger is checked for a silent host, an unmounted disk and a changed setting. */
 const CHECK_INTERVAL_MS = 1000;
-/** After the linger, the host has no access, and keeps only its cache of system files for this long. */
+/** After the linger, the host has no access, and keeps only its cache for this long. */
 const REST_MS = 3_600_000;
 
 /** Only home's clock and home's own observations count. Nothing that a host says prolongs a linger. */
@@ -48,7 +50,7 @@ export class Linger {
       this.#deps.lingerMs() > 0 && this.#remainingMs(lease) + REST_MS > 0 && this.#deps.isAlive(lease.member);
     if (!lease.mayLinger) return 'fenced';
     if (!this.#watched.has(lease)) this.#watch(lease);
-    return this.#remainingMs(lease) > 0 ? 'granted' : 'resting';
+    return this.#remainingMs(lease) > 0 && lease.isCutShort !== true ? 'granted' : 'resting';
   }
 
   #remainingMs({ idleSince = 0 }: Lease): number {

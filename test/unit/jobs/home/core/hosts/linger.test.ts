@@ -48,7 +48,7 @@ test('with a linger of 0, access ends with the job', async (t) => {
 });
 
 const ENDINGS: Readonly<Record<string, (room: MoveRoom) => unknown>> = {
-  'a job is killed by a signal': async (room) => exit(room, await room.run('n1', { pid: 2 }), 143),
+  'a job is killed by SIGKILL': async (room) => exit(room, await room.run('n1', { pid: 2 }), 137),
   "a job's deputy is killed": async (room) => room.deputies.kill(await room.run('n1', { pid: 2 })),
   'the host stops answering': (room) => (room.member('n1').suspect = true),
   'home unmounts a disk': (room) => room.kernel.fates.set('/media/stick', 'folder'),
@@ -95,6 +95,21 @@ for (const [event, act] of Object.entries(ENDINGS))
     t.deepEqual([accessOf(room), room.kernel.resting.size], ['fenced', 0]);
   });
 
+for (const status of [130, 143])
+  test(`a job that ends with ${status} ends its host's access, but not the cache`, async (t) => {
+    const room = await lingering();
+    await exit(room, await room.run('n1', { pid: 2 }), status);
+    t.deepEqual([accessOf(room), room.kernel.resting.size], ['fenced', 1]);
+    await exit(room, await room.run('n1', { pid: 3 }));
+    t.is(accessOf(room), 'granted', 'the next job lingers again');
+  });
+
+test('with a linger of 0, a job that a signal ends leaves no cache', async (t) => {
+  const room = newRoom(0);
+  await exit(room, await room.run('n1'), 130);
+  t.deepEqual([accessOf(room), room.kernel.resting.size], ['fenced', 0]);
+});
+
 test('the linger ends when the deputy reports a signal after the host has reported the exit', async (t) => {
   const room = newRoom();
   const job = await room.run('n1');
@@ -102,7 +117,7 @@ test('the linger ends when the deputy reports a signal after the host has report
   await room.outcome(room.homeFor(room.member('n1').host).exited(ref, {}));
   t.is(accessOf(room), 'granted');
   await exit(room, job, 143);
-  t.is(accessOf(room), 'fenced');
+  t.deepEqual([accessOf(room), room.kernel.resting.size], ['fenced', 1]);
 });
 
 test('a lost job is fenced although an earlier job began a linger', async (t) => {
