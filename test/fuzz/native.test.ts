@@ -40,7 +40,7 @@ test.before(async () => {
   // Each target runs in a subdirectory. A relative path keeps the objects the same from run to run.
   flags.push('-DRUN_DIR=".."', '-DRELAY_DIR=".."');
   const options = { cwd: root, flags, sanitize: true, fuzz: true };
-  await compileC(mainProgram, globSync(SOURCES, { cwd: root }), options);
+  await compileC(mainProgram, globSync(SOURCES, { cwd: root }), { ...options, linkFlags: ['--wrap=peer_socket'] });
   const mfsFlags = [...flags, '-Dwritev=fake_kernel_writev'];
   await compileC(mfsProgram, globSync(MFS_SOURCES, { cwd: root }), { ...options, flags: mfsFlags });
   await compileC(guardProgram, globSync(GUARD_SOURCES, { cwd: root }), options);

@@ -1,9 +1,10 @@
 // The values on which the C programs and the TypeScript must agree. The compiler gets each one as a macro of this name.
 // A list becomes its items, separated by commas.
 import { HOMEFS_TYPE, INODE_BITS, MAX_EXTRAS, MAX_FORWARDED_PORTS, MAX_PID } from './job/job-spec.ts';
+import { TRAFFIC_SAMPLE_BYTES, TRAFFIC_SAMPLES } from './job/file-traffic.ts';
 import { MAX_SHARES, MFS } from './mfs.ts';
 import { PATHS } from './paths.ts';
-import { FILE_PORTS, PORTS } from './net/ports.ts';
+import { BLOCK_PORTS, FILE_PORTS, PORTS } from './net/ports.ts';
 import { CLUE_MARKS } from '../guesses/clues.ts';
 import { SCRIPT_MARKS } from '../guesses/program-text.ts';
 import { INTERPRETER_COMMANDS, LEAK_CHECKERS } from '../guesses/programs.ts';
@@ -40,6 +41,10 @@ export const C_CONSTANTS = {
   MAX_EXTRAS,
   MAX_FORWARDED_PORTS,
   LAST_FILE_PORT: FILE_PORTS.last,
+  FIRST_BLOCK_PORT: BLOCK_PORTS.first,
+  LAST_BLOCK_PORT: BLOCK_PORTS.last,
+  TRAFFIC_SAMPLES,
+  TRAFFIC_SAMPLE_BYTES,
   HOMEFS_TYPE,
   MFS_PORT: PORTS.mfs,
   MFS_TYPE: MFS.type,

@@ -4,7 +4,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import type { Log } from '../../common/base/log.ts';
 import type { JobNetwork } from '../job/linux/job-network.ts';
 import type { HomeKernel } from '../../common/model/job/guest-ops.ts';
-import { FileServers } from './file-servers.ts';
+import { FileServers, type FileServersDeps } from './file-servers.ts';
 import { exitCommand, HomeNetwork } from './home-network.ts';
 import { ExitForwards } from './linux/exit-forwards.ts';
 import { readHomeMounts } from './linux/read-home-mounts.ts';
@@ -12,7 +12,7 @@ import { SupervisedProcess } from './linux/supervised-process.ts';
 import { isUserAddress, type UserLinks } from './linux/user-links.ts';
 import { PassableMounts } from './passable-mounts.ts';
 
-export interface HomeKernelOptions {
+export interface HomeKernelOptions extends Pick<FileServersDeps, 'roleOf' | 'installedOf'> {
   readonly network: JobNetwork;
   /** The directory for state that lasts until the next boot. */
   readonly run: string;
@@ -27,7 +27,7 @@ export function startHomeKernel(options: HomeKernelOptions): HomeKernel & AsyncD
   const { run, clock, log } = options;
   const { self, namespace, gate, links } = options.network;
   const stateFile = path.join(run, 'file-servers.json');
-  const files = new FileServers({ namespace, self, stateFile, passable: new PassableMounts(clock), clock, log });
+  const files = new FileServers({ ...options, namespace, self, stateFile, passable: new PassableMounts(clock) });
   const control = path.join(run, 'exit.api');
   const [file, args] = exitCommand(namespace.path, control);
   let exit: SupervisedProcess | undefined;

@@ -1,4 +1,4 @@
-// Stores the directories whose FUSE or network mounts each user's jobs get (`plumpos mounts`).
+// Stores one list of `plumpos mounts` for each user: the FUSE or network mounts of her jobs, or her installed software.
 import path from 'node:path';
 import { bytesOf } from '../../common/base/byte-text.ts';
 import { integer, list, object } from '../../common/base/decoder.ts';
@@ -10,7 +10,7 @@ import { loadState } from '../../system/linux/files/state-file.ts';
 import { decodeDirectories, MAX_LISTED, type MountsChange } from '../../common/model/job/listed-mounts.ts';
 
 const VERSION = 1;
-/** The format of mounts.json. */
+/** The format of mounts.json and installed.json. */
 const decodeFile = object({
   version: integer(VERSION, VERSION),
   users: list(object({ uid: integer(), directories: decodeDirectories })),
@@ -21,8 +21,8 @@ export class ListedMounts {
   readonly #file: string;
   #users: ReadonlyMap<number, readonly string[]>;
 
-  constructor(stateDirectory: string, log: Pick<Log, 'warn'>) {
-    this.#file = path.join(stateDirectory, 'mounts.json');
+  constructor(stateDirectory: string, log: Pick<Log, 'warn'>, name: 'mounts.json' | 'installed.json' = 'mounts.json') {
+    this.#file = path.join(stateDirectory, name);
     const users = loadState(this.#file, decodeFile, log)?.users ?? [];
     this.#users = new Map(users.map(({ uid, directories }) => [uid, directories]));
   }

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
@@ -20,12 +21,15 @@
 #include <unistd.h>
 
 #include "control.h"
+#include "native/clock.h"
 #include "native/io.h"
 #include "process.h"
 #include "protocol.h"
 
 /* For open_tree(2), which not every C library has. */
 enum { OPEN_TREE = 428, TREE_CLONE = 1 };
+/* A host's kernel closes the files of an ended job in the background, and the server cannot rest before that. */
+enum { RELEASE_TIMEOUT_MS = 1000, RELEASE_POLL_MS = 10 };
 
 /* Unlike stat(2), this asks no file system, which may hang. Returns 0 for a descriptor of -1. */
 static unsigned mount_id_of(int fd)
@@ -84,9 +88,24 @@ void attach_to_server(const char *port, unsigned volume, int top, const char *pa
 void attach_set_rest(const char *port, int rests)
 {
 	struct control_message message = { .type = rests ? CONTROL_REST : CONTROL_WAKE };
-	int error = control_call(port, &message, &(int){ -1 });
+	long long deadline = monotonic_ms() + RELEASE_TIMEOUT_MS;
+	int error;
+	while ((error = control_call(port, &message, &(int){ -1 })) == EBUSY && time_until(deadline) > 0)
+		pause_ms(RELEASE_POLL_MS);
 	if (error != 0)
 		die("the server does not %s: %s", rests ? "rest" : "wake", strerror(error));
+}
+
+void attach_declare(const char *port, char **directories)
+{
+	struct control_message message = { .type = CONTROL_DECLARE };
+	int fd = memfd_create("installed", MFD_CLOEXEC), error = fd < 0 ? errno : 0;
+	for (char **each = directories; error == 0 && *each != NULL; each++)
+		error = write_all(fd, *each, strlen(*each) + 1) < 0 ? errno : 0;
+	if (error == 0)
+		error = lseek(fd, 0, SEEK_SET) < 0 ? errno : control_call(port, &message, &fd);
+	if (error != 0)
+		die("the server does not take the directories of installed software: %s", strerror(error));
 }
 
 void attach_print_waits(const char *port)

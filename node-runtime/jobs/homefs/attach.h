@@ -13,6 +13,9 @@ void attach_to_server(const char *port, unsigned volume, int top, const char *pa
 /* See rest.h. */
 void attach_set_rest(const char *port, int rests);
 
+/* Replaces the server's directories of installed software, each of which is given as `VOLUME/PATH/`. */
+void attach_declare(const char *port, char **directories);
+
 /* Mounts the volume at DIRECTORY/VOLUME for the client of that directory, unless it is mounted. */
 void attach_to_client(const char *directory, unsigned volume, int is_file);
 

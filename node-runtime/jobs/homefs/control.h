@@ -7,7 +7,14 @@
 
 struct control_message {
 	/* The same user may borrow, and only root may do the rest. */
-	enum { CONTROL_ADD_VOLUME, CONTROL_BORROW, CONTROL_REST, CONTROL_WAKE, CONTROL_LIST_WAITS } type;
+	enum {
+		CONTROL_ADD_VOLUME,
+		CONTROL_BORROW,
+		CONTROL_REST,
+		CONTROL_WAKE,
+		CONTROL_LIST_WAITS,
+		CONTROL_DECLARE
+	} type;
 	uint8_t volume;
 	uint32_t mount_id;
 	uint64_t secret;

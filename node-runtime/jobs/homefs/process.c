@@ -12,12 +12,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/random.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "native/io.h"
 #include "native/records.h"
+
+enum { LISTEN_BACKLOG = 64 };
 
 void die(const char *format, ...)
 {
@@ -93,11 +97,46 @@ unsigned read_setting(const char *path)
 	return (unsigned)strtoul(text, NULL, 10);
 }
 
+void fill_randomly(void *bytes, size_t length)
+{
+	if (getrandom(bytes, length, 0) != (ssize_t)length)
+		die("cannot get random bytes: %s", strerror(errno));
+}
+
+int are_equal_secrets(const void *one, const void *other, size_t length)
+{
+	int difference = 0;
+	for (size_t i = 0; i < length; i++)
+		difference |= ((const uint8_t *)one)[i] ^ ((const uint8_t *)other)[i];
+	return difference == 0;
+}
+
+int listen_on_free_port(int fd, struct sockaddr_in6 address, int first, int last)
+{
+	setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int));
+	for (int port = first; port <= last; port++) {
+		address.sin6_port = htons((uint16_t)port);
+		if (bind(fd, (struct sockaddr *)&address, sizeof address) == 0 && listen(fd, LISTEN_BACKLOG) == 0)
+			return port;
+		if (errno != EADDRINUSE)
+			break;
+	}
+	return -1;
+}
+
+void *map_shared_file(const char *path, size_t bytes, size_t allocated, int *fd)
+{
+	*fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	if (*fd < 0 || posix_fallocate(*fd, 0, (off_t)allocated) != 0)
+		return NULL;
+	void *memory = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, *fd, 0);
+	return memory == MAP_FAILED ? NULL : memory;
+}
+
 uint64_t random_id(void)
 {
 	uint64_t id;
-	if (getrandom(&id, sizeof id, 0) != sizeof id)
-		die("cannot get random bytes: %s", strerror(errno));
+	fill_randomly(&id, sizeof id);
 	return id | 1;
 }
 

@@ -2,6 +2,7 @@
 #ifndef HOMEFS_PROCESS_H
 #define HOMEFS_PROCESS_H
 
+#include <netinet/in.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -35,6 +36,17 @@ void announce(unsigned port);
 
 /* Returns the number in a file of /proc/sys, or 0. */
 unsigned read_setting(const char *path);
+
+void fill_randomly(void *bytes, size_t length);
+
+/* Its time does not depend on the bytes. */
+int are_equal_secrets(const void *one, const void *other, size_t length);
+
+/* Returns the first port of the range on which the socket can listen, or -1 with errno. */
+int listen_on_free_port(int fd, struct sockaddr_in6 address, int first, int last);
+
+/* Maps a file of root that the user's servers share. Only its first `allocated` bytes may be used. NULL on failure. */
+void *map_shared_file(const char *path, size_t bytes, size_t allocated, int *fd);
 
 /* Never returns 0. */
 uint64_t random_id(void);

@@ -12,6 +12,8 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "compression.h"
+#include "link-meter.h"
 #include "native/io.h"
 #include "process.h"
 
@@ -30,9 +32,11 @@ struct message {
 	unsigned char bytes[];
 };
 
+struct wire_usage wire_usage;
+
 static char token[TOKEN_BYTES];
 static uint64_t own_id, peer_id;
-static int connection = -1, is_used_once;
+static int connection = -1, is_used_once, compresses;
 /* The frames that the peer has not counted, and the first of them that this connection has not sent whole. */
 static struct message *oldest, *newest, *unsent;
 static size_t unsent_offset, kept_bytes, unacknowledged_bytes;
@@ -59,20 +63,32 @@ static void disconnect(void)
 	input_length = 0;
 }
 
+static struct message *message_of(struct frame frame, const void *first, size_t first_length, const void *second,
+                                  size_t second_length)
+{
+	size_t length = first_length + second_length;
+	struct message *message = allocate(sizeof *message + frame_bytes(length));
+	unsigned char *payload = message->bytes + sizeof frame;
+	if (first_length > 0)
+		memcpy(payload, first, first_length);
+	if (second_length > 0)
+		memcpy(payload + first_length, second, second_length);
+	frame.length = (uint32_t)(compresses ? compress_in_place(payload, length) : length);
+	frame.flags |= frame.length < length ? FLAG_COMPRESSED : 0;
+	frame.received = received;
+	memcpy(message->bytes, &frame, sizeof frame);
+	message->length = frame_bytes(frame.length);
+	/* The limit on the kept bytes must also limit the memory. */
+	struct message *shorter = frame.length < length ? realloc(message, sizeof *message + message->length) : NULL;
+	return shorter != NULL ? shorter : message;
+}
+
 void wire_send(struct frame frame, const void *first, size_t first_length, const void *second, size_t second_length)
 {
-	size_t length = frame_bytes(first_length + second_length);
-	if ((kept_bytes += length) > MAX_KEPT_BYTES)
+	struct message *message = message_of(frame, first, first_length, second, second_length);
+	if ((kept_bytes += message->length) > MAX_KEPT_BYTES)
 		die("the other member has left more than %d MB unacknowledged", MAX_KEPT_BYTES >> 20);
-	struct message *message = allocate(sizeof *message + length);
-	frame.length = (uint32_t)(first_length + second_length);
-	frame.received = received;
-	message->length = length;
-	memcpy(message->bytes, &frame, sizeof frame);
-	if (first_length > 0)
-		memcpy(message->bytes + sizeof frame, first, first_length);
-	if (second_length > 0)
-		memcpy(message->bytes + sizeof frame + first_length, second, second_length);
+	wire_usage.sent_bytes += message->length;
 	*(oldest == NULL ? &oldest : &newest->next) = message;
 	newest = message;
 	if (unsent == NULL)
@@ -114,11 +130,32 @@ static void send_some(void)
 
 struct pollfd wire_flush(void)
 {
+	struct link_report report;
+	if (!is_used_once && meter_take_report(&report)) {
+		wire_usage.busy_us += report.busy_us;
+		wire_send((struct frame){ .type = FRAME_LINK }, &report, sizeof report, NULL, 0);
+	}
 	if (!is_used_once && unacknowledged_bytes >= ACK_AFTER_BYTES)
 		wire_send((struct frame){ .type = FRAME_ACK }, NULL, 0, NULL, 0);
 	if (connection >= 0 && unsent != NULL)
 		send_some();
 	return (struct pollfd){ connection, (short)(POLLIN | (unsent == NULL ? 0 : POLLOUT)), 0 };
+}
+
+static void deliver(struct frame frame, const void *payload, frame_handler *handle)
+{
+	size_t length = frame.length;
+	if ((frame.flags & FLAG_COMPRESSED) && (payload = decompress(payload, &length)) == NULL)
+		die("the other member has sent a frame that cannot be decompressed");
+	frame.length = (uint32_t)length;
+	frame.flags &= ~FLAG_COMPRESSED;
+	if (frame.type == FRAME_LINK && length == sizeof(struct link_report)) {
+		const struct link_report *report = payload;
+		compresses = report->wants_compression != 0;
+		wire_usage.busy_us += report->busy_us;
+	} else if (frame.type != FRAME_ACK) {
+		handle(&frame, payload);
+	}
 }
 
 void wire_receive(frame_handler *handle)
@@ -131,6 +168,7 @@ void wire_receive(frame_handler *handle)
 		return;
 	}
 	size_t at = 0;
+	meter_note_read(input_length > 0);
 	for (input_length += (size_t)count; input_length - at >= sizeof(struct frame);) {
 		const struct frame *frame = (const void *)(bytes + at);
 		if (frame->length > MAX_PAYLOAD || acknowledge(frame->received) < 0)
@@ -141,8 +179,8 @@ void wire_receive(frame_handler *handle)
 		at += length;
 		received++;
 		unacknowledged_bytes += length;
-		if (frame->type != FRAME_ACK)
-			handle(frame, frame + 1);
+		meter_note_frame(length);
+		deliver(*frame, frame + 1, handle);
 	}
 	if (at > 0)
 		memmove(bytes, bytes + at, input_length -= at);
@@ -188,14 +226,6 @@ void wire_use_once(int fd)
 	tune(connection = fd);
 }
 
-static int has_token(const struct hello *hello)
-{
-	int difference = 0;
-	for (size_t i = 0; i < sizeof token; i++)
-		difference |= hello->token[i] ^ token[i];
-	return difference == 0;
-}
-
 int wire_adopt(struct newcomer *newcomer, int answers)
 {
 	const struct hello *hello = &newcomer->hello;
@@ -204,7 +234,7 @@ int wire_adopt(struct newcomer *newcomer, int answers)
 		return 0;
 	if (count > 0 && (newcomer->length += (size_t)count) < sizeof *hello)
 		return 0;
-	int is_stranger = count > 0 && !has_token(hello);
+	int is_stranger = count > 0 && !are_equal_secrets(hello->token, token, sizeof token);
 	int is_successor = count > 0 && !is_stranger && peer_id != 0 && hello->sender != peer_id;
 	/* A stopped server finds the outdated hellos of connections that the client has given up. */
 	int is_outdated = hello->received < acknowledged || hello->received > queued;

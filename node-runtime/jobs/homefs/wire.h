@@ -20,6 +20,13 @@ struct newcomer {
 	struct hello hello;
 };
 
+/* What the wire has carried since its user last cleared this. */
+extern struct wire_usage {
+	uint64_t sent_bytes;
+	/* For how long the link was busy with large frames, in either direction. */
+	uint64_t busy_us;
+} wire_usage;
+
 /* Reads the token from stdin. It ties one client to one server. */
 void wire_read_token(void);
 

@@ -1,4 +1,6 @@
 // Valid frames for the fuzz targets of homefs.
+import { zstdCompressSync } from 'node:zlib';
+import { BLOCK_PORTS } from '#runtime/common/model/net/ports.ts';
 
 /** Numbers are u32le, bigints u64le, and strings get a NUL. */
 export type Field = number | bigint | string;
@@ -12,7 +14,13 @@ function bytesOf(fields: readonly Field[]): Buffer {
 }
 
 export function frame(typeAndFlags: number, ...fields: Field[]): Buffer {
-  const payload = bytesOf(fields);
+  return frameOf(typeAndFlags, bytesOf(fields));
+}
+
+const compressed = (type: number, ...fields: Field[]) => frameOf(0x80_0000 + type, zstdCompressSync(bytesOf(fields)));
+const zeros = (words: number): Field[] => Array(words).fill(0n);
+
+function frameOf(typeAndFlags: number, payload: Buffer): Buffer {
   const head = bytesOf([payload.length, typeAndFlags, 0n, 0n, 0n]);
   return Buffer.concat([head, payload, Buffer.alloc(-payload.length & 7)]);
 }
@@ -30,6 +38,16 @@ const call = (number: number, bytes: number) =>
   request(39, FIRST, 0n, 0, 0xc000_7000 + (bytes << 16) + number, 0n, bytes, bytes, ...Array(bytes / 8).fill(0n));
 
 export const SERVER_CORPUS = [
+  // A store, a file of 64 kB that is closed, a read, and a read after a failed fetch.
+  [
+    frame(14, 200, BLOCK_PORTS.first),
+    create('f'),
+    request(43, FIRST, 0n, 0n, 65_536n, 0n),
+    request(18, FIRST, 0n, 0n, 0n),
+    request(15, FIRST, 1n << 63n, 0n, 65_536, 0, 0n, 0n),
+    request(130, FIRST, 1n << 63n, 4096n, 32_768, 0, 0n, 0n, 1n, 1, 0),
+  ],
+  [frame(11, 20_000, 1), compressed(1, 0, 1, 7n, ROOT, 0n, 0n, 'f')],
   [create('f'), call(0xf2, 24), lock(32, 1n, 0), call(0xf1, 48), call(0xf0, 1024)],
   [create('f'), request(16, FIRST, 0n, 0n, 4, 0, 0n, 0, 0, 'abc'), request(15, FIRST, 0n, 0n, 9, 0, 0n, 0n)],
   [create('f'), request(4, FIRST, 0x39, 0, ...Array(7).fill(5n), 0, 0o600, 0n, 0n), request(18, FIRST, 0n, 0n, 0n)],
@@ -83,7 +101,19 @@ export const SHARE_CORPUS = [
   ]),
 ].map((frames) => Buffer.concat(frames));
 
+/** A struct block_note for a read of 8 bytes, of which a holder has this many. */
+function blockNote(held: number): Field[] {
+  const ticket = [0n, 0, held, ...zeros(6)];
+  return [1n, 7n, 0n, 0, 8, 0, BLOCK_PORTS.first, ...zeros(2), ...ticket, ...zeros(4 + 5 + 5), 1n, 0n];
+}
+
+/** Tickets for the stored block, and for one in two slots. */
+export const HOLDER_CORPUS = [bytesOf([0n, 0, 6, ...zeros(6), 1, 2, 258_048, 8192, ...zeros(6)])];
+export const ASKER_CORPUS = ['\x03\x01block\0', '\x02'].map((answer) => Buffer.from(answer));
+
 export const CLIENT_CORPUS = [
+  Buffer.concat([frame(13, 1n, 2n, 3n, 4n), frame(15, ...blockNote(0), 9n), frame(15, ...blockNote(4), 9), frame(12)]),
+  Buffer.concat([frame(11, 20_000, 1), compressed(2, 16, 0, 7n)]),
   Buffer.concat([frame(3, 40, 2, 0n, 65n, 0n, 0n), frame(0x2_0002, 16, 0, 7n)]),
   Buffer.concat([frame(4), frame(8), frame(10, 100n), frame(0x1_0002)]),
   Buffer.concat([frame(5, 34, 3, 0n, 1n, 1, 0, 'f'), frame(7, '/d'), frame(7, '/f', '/g'), frame(0x4_0002, 16, 0, 7n)]),

@@ -2,10 +2,14 @@
 import { once } from 'node:events';
 import net from 'node:net';
 import { setTimeout as wait } from 'node:timers/promises';
+import type { BlockProxy } from './block-proxy.ts';
 
 const [HELLO_BYTES, FRAME_BYTES, FRAME_REQUEST, FLAG_ANSWERED] = [48, 32, 1, 1];
 /** FORGET, RELEASE, RELEASEDIR, INTERRUPT and BATCH_FORGET, for which no task waits. */
 const IN_BACKGROUND = new Set([2, 18, 29, 36, 42]);
+/** The start of a FRAME_STORE, whose payload ends with the port for blocks. */
+const STORE_FRAME = Buffer.from([8, 0, 0, 0, 14, 0, 0, 0]);
+const PIECE_BYTES = 4096;
 
 export class HomefsLink implements Disposable {
   /** The FUSE opcodes of the requests for which a task has waited. */
@@ -16,6 +20,11 @@ export class HomefsLink implements Disposable {
   jitterMs: (() => number) | undefined;
   /** The number of bytes that the server has sent. */
   bytesFromHome = 0;
+  bytesToHome = 0;
+  /** The speed in each direction. */
+  bytesPerMs: number | undefined;
+  /** Home gets the port of this proxy in place of the client's port for blocks. */
+  proxy: BlockProxy | undefined;
   /** Each connection breaks after it has carried this many bytes. */
   breaksAfter = Number.POSITIVE_INFINITY;
   connections = 0;
@@ -53,10 +62,15 @@ export class HomefsLink implements Disposable {
     };
     const count = this.#requestCounter();
     const [toServer, toClient] = [this.#delayed(), this.#delayed()];
-    client.on('data', (bytes: Buffer) => (count(bytes), toServer(0, () => carry(server, bytes))));
+    client.on('data', (bytes: Buffer) => {
+      this.bytesToHome += bytes.length;
+      this.#insertProxy(bytes);
+      count(bytes);
+      for (const piece of this.#piecesOf(bytes)) toServer(0, () => carry(server, piece));
+    });
     server.on('data', (bytes: Buffer) => {
       this.bytesFromHome += bytes.length;
-      toClient(this.delayMs, () => carry(client, bytes));
+      for (const piece of this.#piecesOf(bytes)) toClient(this.delayMs, () => carry(client, piece));
     });
     for (const [socket, other] of [
       [client, server],
@@ -67,13 +81,28 @@ export class HomefsLink implements Disposable {
     }
   }
 
+  #insertProxy(bytes: Buffer): void {
+    const at = this.proxy?.holderPort === 0 ? bytes.indexOf(STORE_FRAME) : -1;
+    if (this.proxy === undefined || at < 0) return;
+    this.proxy.holderPort = bytes.readUInt32LE(at + FRAME_BYTES + 4);
+    bytes.writeUInt32LE(this.proxy.port, at + FRAME_BYTES + 4);
+  }
+
+  #piecesOf(bytes: Buffer): Buffer[] {
+    if (this.bytesPerMs === undefined) return [bytes];
+    const count = Math.ceil(bytes.length / PIECE_BYTES);
+    return Array.from({ length: count }, (_, index) => bytes.subarray(index * PIECE_BYTES, (index + 1) * PIECE_BYTES));
+  }
+
   #delayed(): (delayMs: number, send: () => void) => void {
     let [last, waiting] = [Promise.resolve(), 0];
     return (delayMs, send) => {
       const totalMs = delayMs + (this.jitterMs?.() ?? 0);
-      if (totalMs === 0 && waiting === 0) return send();
+      const pieceMs = this.bytesPerMs === undefined ? 0 : PIECE_BYTES / this.bytesPerMs;
+      if (totalMs + pieceMs === 0 && waiting === 0) return send();
       waiting++;
-      last = Promise.all([last, totalMs > 0 && wait(totalMs)]).then(() => (waiting--, send()));
+      const turn = pieceMs === 0 ? last : last.then(() => wait(pieceMs));
+      last = Promise.all([turn, totalMs > 0 && wait(totalMs)]).then(() => (waiting--, send()));
     };
   }
 

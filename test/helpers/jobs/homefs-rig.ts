@@ -2,12 +2,16 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { chmodSync, cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import type { Duplex } from 'node:stream';
 import { endsWithUs } from '#builder/host/ends-with-us.ts';
+import type { FileTraffic } from '#runtime/common/model/job/file-traffic.ts';
+import type { HostRole } from '#runtime/jobs/home-services/core/host-role.ts';
+import { readFileTraffic, sharedDirectory } from '#runtime/jobs/home-services/file-traffic.ts';
 import { runCommand } from '#runtime/system/linux/process/run-command.ts';
 import { FILE_PORTS } from '#runtime/common/model/net/ports.ts';
+import type { BlockProxy } from './block-proxy.ts';
 import { HomefsLink } from './homefs-link.ts';
 import { nativePrograms } from '../system/member-programs.ts';
 import { endOf } from './room-command.ts';
@@ -27,6 +31,12 @@ export interface Host {
   readonly directory: string;
 }
 
+interface HostOptions {
+  readonly role?: HostRole;
+  /** Other hosts reach this one's blocks through it. */
+  readonly proxy?: BlockProxy;
+}
+
 export class HomefsRig implements AsyncDisposable {
   /** Commands start here. `home` is a tmpfs of the user, and `fixtures` has the files of test/fixtures/homefs. */
   readonly directory = mkdtempSync('/tmp/plumpos-homefs-');
@@ -40,6 +50,7 @@ export class HomefsRig implements AsyncDisposable {
     if (!existsSync('/dev/fuse')) await runCommand('modprobe', ['fuse']);
     const rig = new HomefsRig();
     chmodSync(rig.directory, 0o755);
+    mkdirSync(sharedDirectory(rig.directory), 0o700);
     for (const name of ['homefs', 'shim'])
       cpSync(path.join(await nativePrograms(), name), path.join(rig.directory, name));
     cpSync(path.resolve(import.meta.dirname, '../../fixtures/homefs'), path.join(rig.directory, 'fixtures'), {
@@ -66,8 +77,16 @@ export class HomefsRig implements AsyncDisposable {
     );
   }
 
+  /** What the hosts have cost home's link so far. */
+  traffic(): FileTraffic {
+    return readFileTraffic(this.directory, USER);
+  }
+
   /** Mounts each volume at the mount point that is its key. */
-  async addHost(volumes: Readonly<Record<string, string>>): Promise<Host> {
+  async addHost(
+    volumes: Readonly<Record<string, string>>,
+    { role = 'passes', proxy }: HostOptions = {},
+  ): Promise<Host> {
     const token = randomBytes(16).toString('hex');
     const directory = mkdtempSync(path.join(this.directory, 'client-'));
     // The process reads its token from stdin, and the agent's answer from stdout.
@@ -79,8 +98,11 @@ export class HomefsRig implements AsyncDisposable {
       (child.stdout as Duplex).write('\n');
       return { child, port: Number(line.split(' ')[2]) };
     };
-    const server = await start(`serve ::1 ${FILE_PORTS.first} ::1 ${ACCOUNT}`);
+    const server = await start(
+      `serve ::1 ${FILE_PORTS.first} ::1 ${ACCOUNT} ${sharedDirectory(this.directory)}/${USER} ${role}`,
+    );
     const link = await HomefsLink.to(server.port);
+    link.proxy = proxy;
     this.#links.push(link);
     const client = await start(`connect ::1 ${link.port} ${USER} ${directory}`);
     const steps = Object.entries(volumes).map(

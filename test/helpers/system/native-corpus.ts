@@ -1,5 +1,5 @@
 // Valid inputs for each fuzz target of test/fixtures/fuzz, and inputs that once crashed one.
-import { CLIENT_CORPUS, SERVER_CORPUS, SHARE_CORPUS } from '../jobs/homefs-corpus.ts';
+import { ASKER_CORPUS, CLIENT_CORPUS, HOLDER_CORPUS, SERVER_CORPUS, SHARE_CORPUS } from '../jobs/homefs-corpus.ts';
 import { MFS_ANSWERS } from '../jobs/mfs-corpus.ts';
 
 function frame(type: string, channel: number, offset: number, payload = Buffer.alloc(0)): Buffer {
@@ -47,6 +47,8 @@ export const CORPUS: Readonly<Record<string, readonly (string | Buffer)[]>> = {
   'file-server': SERVER_CORPUS,
   'share-server': SHARE_CORPUS,
   'file-client': CLIENT_CORPUS,
+  'block-holder': HOLDER_CORPUS,
+  'block-asker': ASKER_CORPUS,
   answer: ['+\n', '-125 the job is lost\n', '-7\n'],
   'ignored-config': [
     '{"ctl": {"on":"n1"},\n"run": {"home": false, "mem":"2G", \xe2\x80\x9cnot\xe2\x80\x9d\0 : ["n1"]}}',

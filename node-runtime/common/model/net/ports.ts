@@ -36,5 +36,8 @@ export function lanPorts(wireguard: number | undefined): LanPorts {
   return { udp: [PORTS.ssdp, wireguard || PORTS.wireguard], tcp: [] };
 }
 
-/** TCP, overlay only: the servers of homefs. The range ends below the ephemeral ports. */
-export const FILE_PORTS = { first: 30_000, last: 32_767 } as const;
+/** TCP, overlay only: the servers of homefs. */
+export const FILE_PORTS = { first: 30_000, last: 32_255 } as const;
+
+/** TCP, overlay only: the clients of homefs, which pass blocks on. It follows {@link FILE_PORTS}, and ends below the ephemeral ports. */
+export const BLOCK_PORTS = { first: FILE_PORTS.last + 1, last: 32_767 } as const;

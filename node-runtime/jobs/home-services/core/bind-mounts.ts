@@ -84,6 +84,6 @@ function restrictions({ readOnly, noexec }: Served): number {
 }
 
 /** The rest of a path within a directory, in the form of {@link Bind.inner}. */
-function below(path: string, directory: string): string {
+export function below(path: string, directory: string): string {
   return path === directory ? '' : directory === '/' ? path : path.slice(directory.length);
 }

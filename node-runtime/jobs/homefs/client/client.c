@@ -13,6 +13,7 @@
 #include "../process.h"
 #include "../wire.h"
 #include "baseline-budget.h"
+#include "blocks/block-reads.h"
 #include "forward.h"
 #include "invalidation-queues.h"
 #include "kernel.h"
@@ -22,7 +23,7 @@
 #include "settling.h"
 
 enum { RETRY_MS = 200, CONNECT_TIMEOUT_MS = 5000, SET_IO_FLUSHER = 57 };
-enum { POLL_WIRE, POLL_NEWCOMER, POLL_CONTROL, POLL_DEVICES };
+enum { POLL_WIRE, POLL_NEWCOMER, POLL_CONTROL, POLL_BLOCKS, POLL_DEVICES };
 
 static struct newcomer newcomer = { .fd = -1 };
 static int has_greeted;
@@ -112,6 +113,7 @@ void client_run(const struct sockaddr_in6 *server, uid_t uid, const char *direct
 	if (chdir(directory) < 0 || chmod(".", 0711) < 0)
 		die("cannot enter %s: %s", directory, strerror(errno));
 	become(&(struct account){ .uid = NOBODY, .gid = NOBODY }, OOM_PROTECTED);
+	fds[POLL_BLOCKS] = (struct pollfd){ block_reads_start(), POLLIN, 0 };
 	queues_start();
 	announce(0);
 	for (;;) {
@@ -127,6 +129,8 @@ void client_run(const struct sockaddr_in6 *server, uid_t uid, const char *direct
 			settling_advance();
 		if (fds[POLL_WIRE].revents & ~POLLOUT)
 			wire_receive(forward_receive);
+		if (fds[POLL_BLOCKS].revents != 0)
+			forward_collect_blocks();
 		if (fds[POLL_NEWCOMER].revents != 0)
 			advance_newcomer();
 		for (unsigned volume = 0; volume < count && !forward_is_paused(); volume++)

@@ -12,6 +12,9 @@ int forward_is_paused(void);
 
 void forward_request(unsigned volume, struct fuse_in_header *head);
 
+/* Call it when the descriptor of block_reads_start is readable. */
+void forward_collect_blocks(void);
+
 /* The server is not trusted. An invalid frame ends the client. */
 frame_handler forward_receive;
 

@@ -262,3 +262,11 @@ void page_tracking_deliver(const struct frame *frame, const void *payload)
 		queues_deliver(frame, payload);
 	tail_offset = frame->type == FRAME_TAIL ? *(const uint64_t *)payload : 0;
 }
+
+void page_tracking_deliver_block(const struct frame *frame, const struct fuse_out_header *reply)
+{
+	uint64_t tail_of_next = tail_offset;
+	tail_offset = 0;
+	deliver_reply(frame, reply);
+	tail_offset = tail_of_next;
+}

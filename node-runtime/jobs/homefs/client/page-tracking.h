@@ -10,4 +10,7 @@ void page_tracking_note_request(unsigned volume, const struct fuse_in_header *he
 /* Notes what a valid frame of the server does to the cache, and passes it on to the kernel. */
 void page_tracking_deliver(const struct frame *frame, const void *payload);
 
+/* The same for the reply to a read that block-reads.c has put together. It may come between any two frames. */
+void page_tracking_deliver_block(const struct frame *frame, const struct fuse_out_header *reply);
+
 #endif

@@ -97,7 +97,7 @@ int attributes_of_volume(struct request *request)
 {
 	struct statfs state;
 	if (host_caches)
-		barrier_run();
+		barrier_run(ALL_FILES);
 	request->ticket.flags |= FLAG_BARRIER;
 	if (fstatfs(request->fd >= 0 ? request->fd : nodes[request->node->volume + 1]->fd, &state) < 0)
 		return -errno;

@@ -4,7 +4,8 @@
 
 #include "request.h"
 
-operation contents_read, contents_write, contents_copy, contents_sync, contents_allocate, contents_seek;
+operation contents_read, contents_read_again, contents_write, contents_copy, contents_sync, contents_allocate,
+	contents_seek;
 operation contents_merge, contents_fetch;
 
 #endif

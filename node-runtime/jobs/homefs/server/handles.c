@@ -16,6 +16,7 @@
 #include "covered.h"
 #include "entries.h"
 #include "protection.h"
+#include "traffic.h"
 #include "volumes.h"
 
 /* The host's kernel takes care of the other flags. */
@@ -147,6 +148,8 @@ int handles_open(struct request *request)
 		note_truncation(node);
 		return sizeof *out;
 	}
+	if (handle->access == O_RDONLY && !node->cache->is_system)
+		traffic_note_open(node);
 	if (S_ISREG(node->identity.type))
 		programs_note(node, fd);
 	else

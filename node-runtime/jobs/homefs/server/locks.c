@@ -12,6 +12,7 @@
 #include "cache/barrier.h"
 #include "cache/changes.h"
 #include "cache/freshness.h"
+#include "cache/installed.h"
 #include "first-lock.h"
 #include "handles.h"
 #include "holders.h"
@@ -41,7 +42,8 @@ static void retry_soon(void)
 
 /*
  * Whoever gets a lock must see what its last holder wrote, also through a mapping. The shared memory of a database is
- * current for as long as this host has it to itself.
+ * current for as long as this host has it to itself. A package manager guards installed software with some other
+ * file's lock, so every lock is a barrier for that.
  */
 static int try_lock(struct node *node, const struct fuse_lk_in *in, uint32_t job, struct ticket *ticket)
 {
@@ -52,11 +54,13 @@ static int try_lock(struct node *node, const struct fuse_lk_in *in, uint32_t job
 	ticket->flags |= FLAG_ORDERED;
 	/* SQLite has opened the database and its log before this lock, and another machine may have written them since.
 	 */
-	if (host_caches && holders_is_database_byte(node, in)) {
-		if (!had_database)
-			barrier_run();
+	int is_of_database = host_caches && holders_is_database_byte(node, in);
+	if (is_of_database && !had_database)
+		barrier_run(ALL_FILES);
+	else if (installed_has_declarations())
+		barrier_run(INSTALLED_FILES);
+	if (is_of_database || installed_has_declarations())
 		ticket->flags |= FLAG_BARRIER;
-	}
 	return had_database ? 0 : freshness_ensure(node, ticket, NULL, 1);
 }
 

@@ -11,7 +11,9 @@
 
 #include "../control.h"
 #include "../process.h"
+#include "blocks/block-replies.h"
 #include "cache/changes.h"
+#include "cache/installed.h"
 #include "cache/lifetimes.h"
 #include "cache/nodes.h"
 #include "cache/recalls.h"
@@ -20,6 +22,7 @@
 #include "dispatch.h"
 #include "loans.h"
 #include "locks.h"
+#include "traffic.h"
 #include "volumes.h"
 #include "workers.h"
 
@@ -30,14 +33,11 @@ enum { POLL_WIRE, POLL_LISTENER, POLL_NEWCOMER, POLL_CHANGES, POLL_WORKERS, POLL
 static int listen_from(struct sockaddr_in6 address)
 {
 	int fd = socket(AF_INET6, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int));
-	for (server_port = ntohs(address.sin6_port);; server_port++) {
-		address.sin6_port = htons((uint16_t)server_port);
-		if (bind(fd, (struct sockaddr *)&address, sizeof address) == 0 && listen(fd, 4) == 0)
-			return fd;
-		if (errno != EADDRINUSE || server_port >= LAST_FILE_PORT)
-			die("cannot listen on port %u: %s", server_port, strerror(errno));
-	}
+	int port = listen_on_free_port(fd, address, ntohs(address.sin6_port), LAST_FILE_PORT);
+	if (port < 0)
+		die("cannot listen on a port from %u: %s", ntohs(address.sin6_port), strerror(errno));
+	server_port = (unsigned)port;
+	return fd;
 }
 
 /* Another member may still be trying the port, which an earlier server had. */
@@ -67,7 +67,10 @@ static int obey(const struct control_message *message, int *fd)
 	*fd = -1;
 	if (message->type == CONTROL_ADD_VOLUME)
 		return add_volume(message, given);
+	int error = message->type == CONTROL_DECLARE ? installed_declare(given) : 0;
 	close(given);
+	if (message->type == CONTROL_DECLARE)
+		return error;
 	if (message->type == CONTROL_REST)
 		return rest_begin();
 	if (message->type == CONTROL_LIST_WAITS)
@@ -110,9 +113,11 @@ void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host,
 		[POLL_CONTROL] = { control_listen(FD_PATH((int)server_port), obey), POLLIN, 0 },
 	};
 	announce(server_port);
+	block_replies_wake();
 	for (;;) {
 		int timeout_ms = locks_retry();
 		fds[POLL_WIRE] = wire_flush();
+		traffic_update(fds[POLL_WIRE].fd);
 		/* The host may have restarted, and its next client needs a new server. */
 		if (is_resting && fds[POLL_WIRE].fd < 0)
 			die("the idle host is gone");

@@ -1,6 +1,6 @@
 // The nftables rules of the overlay's network namespace.
 import { hash } from 'node:crypto';
-import { FILE_PORTS, PORTS } from '../../../common/model/net/ports.ts';
+import { BLOCK_PORTS, FILE_PORTS, PORTS } from '../../../common/model/net/ports.ts';
 import { OVERLAY_DEVICE } from './wireguard.ts';
 import { type Nft, nftProgram } from '../../../system/linux/net/nft.ts';
 import type { RunCommand } from '../../../system/linux/process/run-command.ts';
@@ -46,7 +46,7 @@ function filterRules(prefix: string): string {
     ct state established,related accept
     ${member} udp dport { ${PORTS.gossip}, ${PORTS.load} } accept
     ${member} tcp dport { ${PORTS.api}, ${PORTS.images}, ${PORTS.mfs}, ${PORTS.relay} } accept
-    ${member} tcp dport ${FILE_PORTS.first}-${FILE_PORTS.last} accept
+    ${member} tcp dport ${FILE_PORTS.first}-${BLOCK_PORTS.last} accept
     ${member} meta l4proto ${IPIP} accept
     ${member} icmpv6 type echo-request accept
   }

@@ -71,15 +71,17 @@ test.serial(
   },
 );
 
-test.serial('a resting host has no access, keeps only public system files, and later sees their changes', async (t) => {
-  await rig.asRoot(`mkdir tools; mount -t tmpfs -o mode=755 tools tools; cd tools; mkdir d user; chown 1000 user
-    for f in same changed replaced group user/own; do head -c 1M /dev/urandom >$f; done; chgrp 1000 group; chmod 640 group
-    sleep 3`);
+test.serial('a resting host opens nothing, keeps its files, and later sees their changes', async (t) => {
+  await rig.asRoot(`mkdir tools; mount -t tmpfs -o mode=755 tools tools; cd tools; mkdir d user
+    for f in same changed replaced group user/own user/edited user/closed; do head -c 1M /dev/urandom >$f; done
+    chown -R 1000 user; chgrp 1000 group; chmod 640 group; sleep 3`);
   const { link: idle, port } = await rig.addHost({ idle: 'tools' });
-  await rig.sh('cat idle/{same,changed,replaced,group,user/own,d/new} >/dev/null; ls idle/d');
+  await rig.sh('cat idle/{same,changed,replaced,group,user/*,d/new} >/dev/null; ls idle/d');
   await rig.asRoot(`./homefs rest ${port}`);
-  t.regex(await rig.sh('cat idle/user/own; touch idle/user/new'), /^(.*Permission denied\n){2}$/);
+  const attempts = 'touch idle/user/new; cat idle/user/own idle/same; ls idle/d';
+  t.regex(await rig.sh(attempts), /^(.*Permission denied\n){4}$/);
   await rig.asRoot(`cd tools; echo 1 | dd of=changed conv=notrunc status=none; echo 2 >next; mv next replaced; echo 3 >d/new
+    touch -r user/edited stamp; echo 4 1<>user/edited; touch -r stamp user/edited; chmod 0 user/closed
     ../homefs wake ${port}`);
   await rig.sh('stat -f idle');
   const fetchedMB = async (name: string) => {
@@ -87,8 +89,9 @@ test.serial('a resting host has no access, keeps only public system files, and l
     t.is(await rig.sh(`cmp idle/${name} tools/${name}`), '');
     return Math.round(idle.bytesFromHome / 2 ** 20);
   };
-  for (const [name, megabytes] of Object.entries({ same: 0, changed: 1, replaced: 0, group: 1, 'user/own': 1 }))
-    t.is(await fetchedMB(name), megabytes, name);
+  const expected = { same: 0, changed: 1, replaced: 0, group: 0, 'user/own': 0, 'user/edited': 1 };
+  for (const [name, megabytes] of Object.entries(expected)) t.is(await fetchedMB(name), megabytes, name);
+  t.regex(await rig.sh('head -c 1 idle/user/closed'), /Permission denied\n$/);
   t.is(await rig.sh('ls idle/d; cat idle/d/new'), 'new\n3\n');
 });
 

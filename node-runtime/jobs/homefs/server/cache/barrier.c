@@ -20,9 +20,9 @@ static void update_covered_nodes(void)
 	}
 }
 
-void barrier_run(void)
+void barrier_run(enum barrier_extent extent)
 {
 	if (covered_take_change())
 		update_covered_nodes();
-	changes_check_unsure();
+	changes_check_unsure(extent == INSTALLED_FILES);
 }

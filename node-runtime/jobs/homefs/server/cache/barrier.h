@@ -2,7 +2,9 @@
 #ifndef HOMEFS_BARRIER_H
 #define HOMEFS_BARRIER_H
 
-/* Invalidates all that may have changed before now. */
-void barrier_run(void);
+enum barrier_extent { ALL_FILES, INSTALLED_FILES };
+
+/* Invalidates all of these that may have changed before now. */
+void barrier_run(enum barrier_extent extent);
 
 #endif

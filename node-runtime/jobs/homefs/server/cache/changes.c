@@ -175,10 +175,12 @@ static void check_unsure(struct node *node)
 		note_change(node, node->handle_count > 0 && node->program == NULL ? WITH_CONTENTS : ATTRIBUTES_ONLY);
 }
 
-void changes_check_unsure(void)
+void changes_check_unsure(int only_installed)
 {
 	LIST_EACH (link, &unsure) {
 		struct node *node = LIST_ITEM(link, struct node, by_lease);
+		if (only_installed && node->installed_place == NOT_INSTALLED)
+			continue;
 		const struct name *name = node_name(node);
 		int is_watched = watches_cover(node) && (name == NULL || name->parent->watch >= 0);
 		int is_expired =

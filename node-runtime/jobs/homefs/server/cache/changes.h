@@ -20,7 +20,7 @@ void changes_check_at_barrier(struct node *node);
 void changes_gain_watch(struct node *node);
 void changes_lose_watch(struct node *node);
 
-/* Checks the nodes that changes_check_at_barrier has listed. */
-void changes_check_unsure(void);
+/* Checks the nodes that changes_check_at_barrier has listed, or only those in and above installed software. */
+void changes_check_unsure(int only_installed);
 
 #endif

@@ -10,7 +10,8 @@
  * Attributes (`stamp`, `is_outdated`). An invalidation can be lost, so only an open or a lock ends "outdated".
  *   none       -- described --------------------------------------------------> current
  *   current    -- home_change, or described with another stamp ---------------> outdated
- *   current    -- watch_lost or rest, within TIMESTAMP_STEP_S of a change ----> outdated
+ *   current    -- watch_lost, within TIMESTAMP_STEP_S of a change ------------> outdated
+ *   current    -- other_rule with contents, or a change of a system file -----> outdated
  *   outdated   -- refreshed --------------------------------------------------> current
  *
  * Size (`host_size`). An open or a lock sends a FRAME_RESIZE unless the size is known and equals that at home.
@@ -29,8 +30,8 @@
  *
  * Rights (`rights`). With them the client answers access(2), and opens system files, without asking the server.
  *   none       -- described while it is watched ------------------------------> granted
- *   granted    -- recalled ---------------------------------------------------> granted, without RIGHT_SYSTEM
- *   granted    -- home_change, invalidated or xattr_change -------------------> none
+ *   granted    -- recalled, write, allocated, truncate or emptied ------------> granted, without RIGHT_SYSTEM
+ *   granted    -- home_change, invalidated, other_rule or xattr_change -------> none
  *
  * A new transition may always lead to outdated, unknown, unprovable or no rights, which only costs requests. The other
  * direction needs a reason why the host's kernel cannot have older data, because a job would read those.
@@ -59,7 +60,7 @@ struct cached_contents {
 struct host_cache {
 	/* See enum right. It is 0 after a change. */
 	uint8_t rights;
-	/* It and all directories above it were root's, and not writable for the user, when it was last described. */
+	/* When it was last described, it was installed software, or root's and read-only like all above it. */
 	uint8_t is_system;
 	/* The host may have cached something of it since its last invalidation. */
 	uint8_t is_cached;
@@ -152,6 +153,9 @@ void cache_on_xattr_change(struct node *node);
 /* An event or a barrier shows that the file may have changed at home. */
 void cache_on_home_change(struct node *node);
 
+/* The node has become installed software, or is that no longer. The caller invalidates its attributes. */
+void cache_on_other_rule(struct node *node);
+
 /* inotify has reported the host's own change, which can hide one at home in the same moment. */
 void cache_on_own_event(struct node *node);
 
@@ -163,9 +167,6 @@ void cache_on_watch_lost(struct node *node);
 
 /* The host keeps a name with LEASE_LONG in this directory, which has no watch. */
 void cache_on_name_unwatched(struct node *node);
-
-/* The server gives up all watches until the user's next job. */
-void cache_on_rest(struct node *node);
 
 /* --- The server compares the record with the file. --- */
 

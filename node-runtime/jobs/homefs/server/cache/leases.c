@@ -8,6 +8,7 @@
 
 #include "changes.h"
 #include "host-cache.h"
+#include "installed.h"
 #include "invalidations.h"
 #include "paths.h"
 #include "programs.h"
@@ -32,8 +33,10 @@ int leases_need_block(const struct node *node, const struct fuse_attr *attribute
 int leases_describe(struct node *node, struct fuse_attr *attributes)
 {
 	struct file_state state;
-	if (!programs_is_retired(node))
+	if (!programs_is_retired(node)) {
 		watching_use(node);
+		installed_review(node);
+	}
 	if (node_state(node, &state) < 0)
 		return -1;
 	int is_retired = programs_check(node, &state.attributes);
@@ -97,6 +100,7 @@ void leases_move_name(struct node *directory, const char *text, struct node *nod
 	watching_use(directory);
 	if (node == NULL || name_set(directory, text, node, lease) == NULL)
 		return invalidate_name(directory, text);
+	installed_review(node);
 	if (directory->watch >= 0)
 		return;
 	if (lease == LEASE_LONG)

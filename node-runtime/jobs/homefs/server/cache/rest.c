@@ -1,32 +1,16 @@
-/* Between a user's jobs, the host has no access and keeps only the system files that anybody may read. */
+/* Between a user's jobs, the host keeps its cache but has no access. */
 #include "rest.h"
 
 #include <errno.h>
-#include <sys/stat.h>
 
+#include "../blocks/block-replies.h"
 #include "changes.h"
 #include "host-cache.h"
-#include "invalidations.h"
 #include "recalls.h"
 #include "watches.h"
 #include "watching.h"
 
 int is_resting;
-
-static int is_public(struct node *node)
-{
-	struct file_state state;
-	return node->cache->is_system && node_state(node, &state) == 0 && (state.attributes.mode & S_IROTH) &&
-	       (!S_ISDIR(state.attributes.mode) || (state.attributes.mode & S_IXOTH));
-}
-
-/* The host's kernel drops a file together with its last name. */
-static void withdraw(struct node *node)
-{
-	invalidate_node(node, WITH_CONTENTS);
-	for (const struct name *name; (name = node_name(node)) != NULL;)
-		invalidate_name(name->parent, name->text);
-}
 
 int rest_begin(void)
 {
@@ -35,12 +19,9 @@ int rest_begin(void)
 			return EBUSY;
 	is_resting = 1;
 	changes_read(NULL);
-	for (struct node *node = nodes_after(0); node != NULL; node = nodes_after(node->slot)) {
-		if (!is_public(node))
-			withdraw(node);
-		cache_on_rest(node);
-		recalls_trim(is_resting);
-	}
+	block_replies_rest();
+	for (struct node *node = nodes_after(0); node != NULL; node = nodes_after(node->slot))
+		cache_on_watch_lost(node);
 	/* An open descriptor would keep a deleted file on the disk. */
 	nodes_close_all();
 	watches_stop();
@@ -60,4 +41,5 @@ void rest_end(void)
 		recalls_trim(is_resting);
 	}
 	is_resting = 0;
+	block_replies_wake();
 }

@@ -1,4 +1,4 @@
-/* Between a user's jobs, the host has no access and keeps only the system files that anybody may read. */
+/* Between a user's jobs, the host keeps its cache but has no access. */
 #ifndef HOMEFS_REST_H
 #define HOMEFS_REST_H
 
