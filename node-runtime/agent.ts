@@ -49,7 +49,8 @@ async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<voi
   const speed = services.use(machineSpeed(stateDirectory, settings, clock, publish));
   void speed.begin();
   const [shares, listedMounts] = [new Shares(stateDirectory, !isHead, log), new ListedMounts(stateDirectory, log)];
-  const files = { shares, listedMounts, memberChanges: new Listeners() };
+  const installed = new ListedMounts(stateDirectory, log, 'installed.json');
+  const files = { shares, listedMounts, installed, memberChanges: new Listeners() };
 
   // The cluster: overlay, membership, discovery and jobs. It calls back into two services that start after it.
   let phaseWatch: PhaseWatch | undefined;

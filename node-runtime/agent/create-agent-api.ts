@@ -33,6 +33,7 @@ export interface AgentServices {
   readonly speed: Speed;
   readonly shares: AgentApi['shares'];
   readonly listedMounts: AgentApi['listedMounts'];
+  readonly installed: AgentApi['installed'];
   readonly power: AgentApi['power'];
   readonly submissions?: AgentApi['submissions'];
   readonly settings: SettingsFile;
@@ -81,6 +82,7 @@ export function createAgentApi(services: AgentServices, stop: AbortSignal): Agen
     submissions: services.submissions,
     shares: services.shares,
     listedMounts: services.listedMounts,
+    installed: services.installed,
   };
 }
 

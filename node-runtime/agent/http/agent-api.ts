@@ -38,6 +38,8 @@ export interface AgentApi {
   /** The directories that this member shares through /mfs. */
   readonly shares: Pick<Shares, 'list' | 'change'>;
   readonly listedMounts: Pick<ListedMounts, 'list' | 'change'>;
+  /** Each user's directories of installed software. */
+  readonly installed: Pick<ListedMounts, 'list' | 'change'>;
   /** Returns the service counters by metric name, without the `plumpos_` prefix. */
   counters(): Readonly<Record<string, number>>;
   /** Returns the lines of the metrics on this home's jobs and migrations. */

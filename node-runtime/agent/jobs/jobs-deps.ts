@@ -15,6 +15,7 @@ import type { SettingsFile } from '../../policy/settings/job-settings.ts';
 /** What a member needs to be a home and a host. */
 export interface JobsDeps extends Pick<MfsDeps, 'shares' | 'memberChanges'> {
   readonly listedMounts: Pick<ListedMounts, 'of'>;
+  readonly installed: Pick<ListedMounts, 'of'>;
   readonly overlay: Overlay;
   members(): readonly NodeView[];
   readonly settings: SettingsFile;

@@ -1,4 +1,5 @@
 // Opens the clients for other members, the network of jobs, and the servers of this home's files.
+import { hostRole } from '../../jobs/home-services/core/host-role.ts';
 import { startHomeKernel } from '../../jobs/home-services/home-kernel.ts';
 import { UserLinks } from '../../jobs/home-services/linux/user-links.ts';
 import { openJobNetwork } from '../../jobs/job/linux/job-network.ts';
@@ -20,6 +21,14 @@ export async function openConnections(services: AsyncDisposableStack, deps: Jobs
   const network = services.use(await openJobNetwork(OVERLAY_NAMESPACE, overlay.self.overlay));
   const homeLog = log.child({ service: 'home-services' });
   const userLinks = services.use(new UserLinks(network.namespace, network.gate, homeLog));
-  const kernel = services.use(startHomeKernel({ network, userLinks, run: PATHS.run, clock, log: homeLog }));
+  const roleOf = (member: string) =>
+    hostRole(
+      deps.members().find((view) => view.overlay === member),
+      deps.members().find(({ self }) => self),
+    );
+  const installedOf = (uid: number) => deps.installed.of(uid);
+  const kernel = services.use(
+    startHomeKernel({ network, userLinks, roleOf, installedOf, run: PATHS.run, clock, log: homeLog }),
+  );
   return { nameOf, client, images, network, kernel };
 }

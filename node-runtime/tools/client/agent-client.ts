@@ -14,6 +14,7 @@ import {
 } from '../../common/model/member/member-control.ts';
 import type { NodeView } from '../../common/model/member/member.ts';
 import { LEAVE_TIMES } from '../../common/model/member/leave-times.ts';
+import { decodeFileTraffic, type FileTraffic } from '../../common/model/job/file-traffic.ts';
 import { decodeDirectories, type MountsChange } from '../../common/model/job/listed-mounts.ts';
 import { decodeShares, type Share, type ShareChange } from '../../common/model/mfs.ts';
 import { PATHS } from '../../common/model/paths.ts';
@@ -54,6 +55,10 @@ export interface AgentClient {
   shares(change?: ShareChange): Promise<readonly Share[]>;
   /** Applies the change, if there is one, and returns the caller's list of `plumpos mounts`. */
   mounts(change?: MountsChange): Promise<readonly string[]>;
+  /** The same for the caller's directories of installed software. */
+  installed(change?: MountsChange): Promise<readonly string[]>;
+  /** Returns what the hosts of the caller's jobs have cost this member's link. */
+  fileTraffic(): Promise<FileTraffic>;
   /** Returns the metrics in the Prometheus text format. */
   metrics(): Promise<string>;
   /** Prepares the caller's store of submissions, and returns `count` consecutive numbers that nobody else gets. */
@@ -73,6 +78,8 @@ export interface AgentClient {
 export function agentClient(signal?: AbortSignal): AgentClient {
   const get = (path: string) => call('GET', path, { signal });
   const post = (path: string, body: unknown, ms?: number) => call('POST', path, { body, ms, signal });
+  const directories = (path: string) => async (change?: MountsChange) =>
+    decodeDirectories(await (change ? post(path, change) : get(path)), 'mounts');
   const wakeTargets = responseList(decodeWakeTarget, 'nodes');
   return {
     status: async () => decodeStatus(await get('/v1/status')),
@@ -100,8 +107,9 @@ export function agentClient(signal?: AbortSignal): AgentClient {
       known: async () => wakeTargets(await get('/v1/members/wake')),
       wake: async (asked) => wakeTargets(await post('/v1/members/wake', asked)),
     },
-    mounts: async (change) =>
-      decodeDirectories(await (change ? post('/v1/mounts', change) : get('/v1/mounts')), 'mounts'),
+    mounts: directories('/v1/mounts'),
+    installed: directories('/v1/installed'),
+    fileTraffic: async () => decodeFileTraffic(await get('/v1/file-traffic'), 'the file traffic'),
     shares: async (change) => decodeShares(await (change ? post('/v1/shares', change) : get('/v1/shares')), 'shares'),
     metrics: async () => String(await get('/metrics')),
     takeNumbers: async (count) => decodeNumbers(await post('/v1/submissions/numbers', { count }), 'the numbers'),

@@ -29,7 +29,7 @@ export const BATCH_OPTIONS = {
   ungroup: { type: 'flag', short: 'u', help: 'print all output while the jobs run, even parts of lines' },
   results: { type: 'string', value: 'DIR', help: "save each job's output in a directory of its own below DIR" },
   bar: { type: 'flag', help: 'show the progress even if stderr is not a terminal; also --eta and --progress' },
-  summary: { type: 'flag', help: "print the jobs' time, CPU use and memory even if stderr is not a terminal" },
+  summary: { type: 'flag', help: "print the jobs' time, CPU, memory and traffic even if stderr is not a terminal" },
   jobs: {
     type: 'string',
     short: 'j',

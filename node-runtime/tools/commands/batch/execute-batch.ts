@@ -11,6 +11,7 @@ import { fittingJobs, type Place } from './place.ts';
 import type { Progress } from './progress.ts';
 import { ResultsDirectory } from './results-directory.ts';
 import { Batch } from './run-batch.ts';
+import { watchTraffic } from './traffic-summary.ts';
 
 /** The status that a shell reports for a program that SIGPIPE ended. */
 const SIGPIPE_STATUS = 141;
@@ -26,11 +27,14 @@ export interface Execution {
 export async function executeBatch(batch: OpenBatch, execution: Execution, io: Io): Promise<number> {
   const [{ settings, names }, { progress }] = [batch, execution];
   using results = settings.results === undefined ? undefined : new ResultsDirectory(settings.results, names);
+  // Scripts and cron take any output on stderr for trouble.
+  const showsUsage = io.interactive || settings.bar || settings.summary;
+  const trafficLines = showsUsage ? await watchTraffic(settings, io.env['HOME']) : undefined;
   try {
     await runJobs(batch, execution, results, io);
   } finally {
-    // Scripts and cron take any output on stderr for trouble.
-    const usage = io.interactive || settings.bar || settings.summary ? progress.usage.lines() : [];
+    const usage =
+      trafficLines === undefined ? [] : [...progress.usage.lines(), ...(await trafficLines(progress.usage.totalMs))];
     for (const line of [...usage, ...progress.summary()]) io.err(line);
   }
   io.signal.throwIfAborted();

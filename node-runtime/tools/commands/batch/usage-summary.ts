@@ -29,8 +29,11 @@ export class UsageSummary {
   readonly #elapsedMs = new Distribution();
   readonly #cpuPercent = new Distribution();
   readonly #peakBytes = new Distribution();
+  /** The time of all jobs together. */
+  totalMs = 0;
 
   add({ elapsedMs, cpuMs, peakBytes }: JobTotals): void {
+    this.totalMs += elapsedMs;
     this.#elapsedMs.add(elapsedMs);
     this.#cpuPercent.add((100 * cpuMs) / Math.max(1, elapsedMs));
     this.#peakBytes.add(peakBytes);
