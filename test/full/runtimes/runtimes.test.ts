@@ -82,6 +82,16 @@ for (const where of ['on a node', 'at home'])
     t.regex(output, /(cantmove: a mapping may hold a lock on \/tmp\/locked.*){2}checked$/s);
   });
 
+test.serial('a job stays at home if a mapping and a descriptor hold equal shared locks', async (t) => {
+  const output = await whileWaiting(STARTS['at home'], `two_readers ${LOCKED}`, 'move n2');
+  t.regex(output, /cantmove: a mapping may hold a lock on \/tmp\/locked.*checked$/s);
+});
+
+test.serial('ps --why does not prolong a lock that a running job releases by closing its file', async (t) => {
+  const steps = 'for i in $(seq 30); do plumpos ps --why; done | grep -c cantmove';
+  t.is(await whileWaiting(STARTS['on a node'], `lock_again ${LOCKED}`, steps), '0\nchecked');
+});
+
 for (const kind of ['bsd', 'ofd'])
   test.serial(`a mapping keeps a lock (${kind}) whose descriptor is closed after two moves`, async (t) => {
     t.is(await whileWaiting(STARTS['on a node'], `late_close ${kind} ${LOCKED}`, 'move n2; move n1'), 'held\nchecked');
@@ -124,17 +134,17 @@ test.serial('a cold host reads the libraries before the pause', async (t) => {
   t.true(bytes < 8e6, `n2 has received ${bytes} bytes since the restore began, and the libraries have 32 MB`);
 });
 
-test.serial('a job does not run while a process holds the lock that it has won during the move', async (t) => {
+test.serial('a job ends with the cause if another process wins its lock during the move', async (t) => {
   await failAt(lab, 'head', [{ place: 'home.restore', action: 'hold' }]);
   // The rival queues before the target's server, and the program would end as soon as it runs.
-  const steps = `move n1 & until [ -e /tmp/dumped ]; do sleep 0.05; done; touch stop
-flock ${LOCKED} sh -c 'sleep 4; grep -c . out' &
-until grep -q -- "-> .* $! " /proc/locks; do sleep 0.05; done; touch /tmp/queued`;
+  const steps = `move n1 2>/dev/null & until [ -e /tmp/dumped ]; do sleep 0.05; done; touch stop
+flock ${LOCKED} sh -c 'until [ -e ended ]; do sleep 0.1; done' &
+until grep -q -- "-> .* $! " /proc/locks; do sleep 0.05; done; touch /tmp/queued; wait $job; echo status $?; touch ended`;
   const job = whileWaiting(STARTS['at home'], `only_mapped ${LOCKED}`, steps);
   await lab.until(() => hasFailedAt(lab, 'head', 'home.restore'), Boolean);
   await lab.on('head', 'sh', '-c', 'touch /tmp/dumped; until [ -e /tmp/queued ]; do sleep 0.05; done');
   await goOn(lab, 'head');
-  t.is(await job, '0\nchecked');
+  t.regex(await job, /^status 125\n[^\n]*another process holds one of the job's file locks; --nomig[^\n]*$/);
 });
 
 testNothingLeftBehind(lab, ['n1', 'n2']);

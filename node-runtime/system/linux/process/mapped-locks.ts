@@ -42,11 +42,14 @@ export async function findMappedLocks(processes: readonly MappingProcess[]): Pro
     const isOwn = pids.includes(Number(taker));
     // On an overlay, the two files can show different devices.
     const holder = byInode.get(inode)?.find(({ mapping }) => isOwn || mapping.file === `${device} ${inode}`);
-    if (holder === undefined || pids.some((pid) => hasDescriptorWith(pid, line))) continue;
+    if (holder === undefined) continue;
+    // Shared locks can have equal lines, and a descriptor explains only one of them.
+    const descriptors = pids.reduce((sum, pid) => sum + countDescriptorsWith(pid, line), 0);
+    if (descriptors >= text.split(`: ${line}\n`).length - 1) continue;
     const outside = isOwn ? 'no' : await isHeldOutside(pids, Number(taker), line, holder.mapping);
     if (outside === 'yes') continue;
     const range = { start: Number(start), end: end === 'EOF' ? -1 : Number(end) };
-    const others = { isAwaited: text.includes(`\n${number}: ->`), isUncertain: outside === 'maybe' };
+    const others = { isAwaited: text.includes(`\n${number}: ->`), isUncertain: outside === 'maybe' || descriptors > 0 };
     locks.push({ ...holder, line, isFlock: kind === 'FLOCK', isWrite: mode === 'WRITE', ...range, ...others });
   }
   // An outsider that has released its lock during the search must not count as absent.
@@ -69,9 +72,9 @@ function hasOtherMapping(
     .some(({ pid, mapping }) => baseOf(mapping) !== baseOf(lock.mapping) || (hasSeveralLocks && pid !== lock.pid));
 }
 
-function hasDescriptorWith(pid: number, line: string): boolean {
+function countDescriptorsWith(pid: number, line: string): number {
   const files = readDescriptors(pid).filter(({ target }) => target.startsWith('/'));
-  return files.some(({ fd }) => readText(`/proc/${pid}/fdinfo/${fd}`).includes(`: ${line}\n`));
+  return files.filter(({ fd }) => readText(`/proc/${pid}/fdinfo/${fd}`).includes(`: ${line}\n`)).length;
 }
 
 async function isHeldOutside(
@@ -85,7 +88,7 @@ async function isHeldOutside(
   let isMapped = false;
   for (const pid of others) {
     await yieldToOthers();
-    if (hasDescriptorWith(pid, line)) return 'yes';
+    if (countDescriptorsWith(pid, line) > 0) return 'yes';
     isMapped ||= (await readMappings(pid, 'maps')).some((mapping) => mapping.file === file);
   }
   return isMapped ? 'maybe' : 'no';

@@ -29,7 +29,7 @@ interface FinishOptions {
  */
 export async function finishMove(home: FinishDeps, job: Job, options: FinishOptions = {}): Promise<void> {
   const { steps = new Steps(home.clock), holdsLocks = false } = options;
-  const continued = continueOnTarget(home, job, steps);
+  const continued = continueOnTarget(home, job, steps, holdsLocks);
   const discard = () => steps.time('discard', home.staleCopies.reap(job));
   await settleBoth(
     continued,
@@ -38,16 +38,30 @@ export async function finishMove(home: FinishDeps, job: Job, options: FinishOpti
 }
 
 /** Routes the job's address to the target, activates the new copy and reconnects the deputy. */
-async function continueOnTarget(home: FinishDeps, job: Job, steps: Steps): Promise<void> {
+async function continueOnTarget(home: FinishDeps, job: Job, steps: Steps, holdsLocks: boolean): Promise<void> {
   const routed = retryForever(home, () => routeToHost(home, job));
   await steps.time('route', routed);
-  await steps.time('go', activate(home, job));
+  await steps.time('go', activate(home, job, holdsLocks));
   await settleBoth(steps.time('connect', connect(home, job)), home.life.run(job));
 }
 
-async function activate(home: FinishDeps, job: Job): Promise<void> {
+/**
+ * A lock that is still taken after the source's copy is gone has gone to another process. That one may wait for the job,
+ * or may change what the lock protects, so the job must neither wait nor go on.
+ */
+async function go(home: FinishDeps, job: Job, holdsLocks: boolean): Promise<void> {
+  const isSourceGone = job.staleCopies.every(({ member }) => member !== home.self);
   try {
-    await retryUntilAcknowledged(home, job, () => home.host(job.host).go(currentRef(home.self, job)));
+    await home.host(job.host).go(currentRef(home.self, job));
+  } catch (cause) {
+    if (!holdsLocks || !isSourceGone || !(cause instanceof PlumpError) || cause.code !== 'PLUMP_BUSY') throw cause;
+    throw new PlumpError('PLUMP_REFUSED', `${cause.message}; --nomig keeps such a job at home`, { cause });
+  }
+}
+
+async function activate(home: FinishDeps, job: Job, holdsLocks: boolean): Promise<void> {
+  try {
+    await retryUntilAcknowledged(home, job, () => go(home, job, holdsLocks));
   } catch (error) {
     home.stop.throwIfAborted();
     const text = `${home.liveness.name(job.host)} could not activate the job after its migration: ${messageOf(error)}`;

@@ -124,15 +124,59 @@ static int list_descriptor(const char *pid, const char *number, int inside, int 
 	return unused;
 }
 
-/* `sharing` is the last letter of the permissions. */
-static void list_mappings(const char *pid, char sharing, unsigned expected)
+static int is_same_file(const char *pid, const char *number, int fd)
 {
+	char link[64];
+	struct stat state, wanted;
+	snprintf(link, sizeof link, "/proc/%.20s/fd/%.20s", pid, number);
+	return stat(link, &state) == 0 && fstat(fd, &wanted) == 0 && state.st_ino == wanted.st_ino &&
+	       state.st_dev == wanted.st_dev;
+}
+
+static int list_descriptor_of(const char *pid, const char *number, int inside, int mapped)
+{
+	return is_same_file(pid, number, mapped) ? list_descriptor(pid, number, inside, 0) : 0;
+}
+
+static int needs_descriptor(int mapped)
+{
+	for (uint32_t index = 0; index < MAX_HOLDERS; index++) {
+		struct homefs_lock lock = { .index = index, .job = job_id };
+		if (ioctl(mapped, (int)HOMEFS_LIST_LOCK, &lock) < 0)
+			return 0;
+		if (lock.needs_descriptor)
+			return 1;
+	}
+	return 0;
+}
+
+/*
+ * A duplicate of a running task's descriptor would keep its lock after the task has closed it. So only the descriptors
+ * of a file that is in doubt are examined.
+ */
+static void list_if_stuck(int mapped, char **pids, const struct mappings *at)
+{
+	if (!needs_descriptor(mapped))
+		return;
+	for (char **pid = pids; *pid != NULL; pid++)
+		each_descriptor(*pid, list_descriptor_of, mapped);
+	list_file(mapped, at->pid, 0, (struct lock){ .mapping = at->start });
+}
+
+/* `sharing` is the last letter of the permissions. */
+static void list_mappings(char **pids, const char *pid, char sharing, unsigned expected)
+{
+	unsigned long long examined = 0;
 	for (struct mappings at = mappings_of(number_in(pid)); next_mapping(&at);) {
-		if (at.inode == 0 || at.permissions[3] != sharing || listed_count >= expected)
+		if (at.inode == 0 || at.inode == examined || at.permissions[3] != sharing || listed_count >= expected)
 			continue;
 		int fd = open_mapped_file(&at);
-		if (is_regular(fd))
+		if (is_regular(fd) && listing == LIST_STUCK_MAPPINGS) {
+			list_if_stuck(fd, pids, &at);
+			examined = at.inode;
+		} else if (is_regular(fd)) {
 			list_file(fd, at.pid, pid_inside(pid), (struct lock){ .mapping = at.start });
+		}
 		close(fd);
 	}
 }
@@ -141,24 +185,20 @@ unsigned home_locks_list(uint32_t job, char **pids, unsigned expected, enum lock
 {
 	listing = what;
 	job_id = job;
-	for (char **pid = pids; *pid != NULL; pid++)
+	for (char **pid = pids; *pid != NULL && what == LIST_LOCKS; pid++)
 		each_descriptor(*pid, list_descriptor, 0);
 	/* Each mapping costs a round trip, and the few shared ones are the likely holders. */
 	for (const char *sharing = "sp"; *sharing != 0; sharing++)
 		for (char **pid = pids; *pid != NULL && listed_count < expected; pid++)
-			list_mappings(*pid, *sharing, expected);
+			list_mappings(pids, *pid, *sharing, expected);
 	return listed_count;
 }
 
 /* Shows the server that this open file is no mapping, if it is the same file as `mapped`. */
 static int reveal_descriptor(const char *pid, const char *number, int inside, int mapped)
 {
-	char link[64];
-	struct stat state, wanted;
 	(void)inside;
-	snprintf(link, sizeof link, "/proc/%.20s/fd/%.20s", pid, number);
-	if (stat(link, &state) < 0 || fstat(mapped, &wanted) < 0 || state.st_ino != wanted.st_ino ||
-	    state.st_dev != wanted.st_dev)
+	if (!is_same_file(pid, number, mapped))
 		return 0;
 	int fd = dup_task_fd(number_in(pid), number_in(number));
 	ioctl(fd, (int)HOMEFS_LIST_LOCK, &(struct homefs_lock){ .index = UINT32_MAX });
