@@ -5,7 +5,7 @@ import { bytes, type Decoded, integer, list, object } from '../../base/decoder.t
 export const TRAFFIC_SAMPLES = 64;
 export const TRAFFIC_SAMPLE_BYTES = 512;
 
-/** The answer to `GET /v1/file-traffic`. The counters grow until home reboots or leaves the cluster. */
+/** The answer to `GET /v1/file-traffic`. The counters grow until home's agent stops. */
 export const decodeFileTraffic = object({
   /** What home has sent, after compression. */
   bytes: integer(),
