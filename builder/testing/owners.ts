@@ -53,6 +53,8 @@ export const OWNERS: Readonly<Record<string, readonly [string] | readonly [strin
   'node-runtime/jobs/home/inner-jobs': ['inner-jobs'],
   'node-runtime/jobs/home/native/': ['guests', 'sanitizers'],
   'node-runtime/jobs/homefs/': ['at-home', 'homes'],
+  'node-runtime/jobs/homefs/client/blocks/': ['link', 'shipped'],
+  'node-runtime/jobs/homefs/server/blocks/': ['link'],
   'node-runtime/jobs/host/': ['moves', 'hosts'],
   'node-runtime/jobs/host/files/': ['runtimes', 'moves'],
   'node-runtime/jobs/host/guard/': ['cpu-guard'],

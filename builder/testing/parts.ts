@@ -24,6 +24,7 @@ export const NATIVE_PARTS: readonly Part[] = [
   part('moves', 'cluster', 'many kinds of jobs migrate'),
   part('guests', 'cluster', "a remote job has home's files and streams, and outlives the agents"),
   part('lanes', 'cluster', 'jobs that follow each other in a lane find nothing of each other, and run once'),
+  part('link', 'cluster', 'hosts keep and pass on what they read; installed software; a slow link (needs root)'),
   part('together', 'cluster', 'sweeps of programs with common habits equal xargs -P (needs root)'),
   part('pids', 'cluster', 'jobs have different PIDs, also after moves, resumes and restarts'),
   part('capture', 'cluster', 'ordinary processes migrate on request'),

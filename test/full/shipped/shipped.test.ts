@@ -3,12 +3,14 @@ import test from 'ava';
 import { checkpointSteps, RIGHT_OUTPUT } from '../../helpers/policy/checkpoint-steps.ts';
 import { testCapturedState, testFilesAsAtHome } from '../../helpers/jobs/kernel-cases.ts';
 import { testNothingLeftBehind, virtualLabForJobs } from '../../helpers/lab/lab-fixtures.ts';
+import { testPassedBlocks } from '../../helpers/jobs/link-cases.ts';
 import { testPidRanges } from '../../helpers/jobs/pid-cases.ts';
 import { userShell } from '../../helpers/lab/user-shell.ts';
 import { testZdtmIn } from '../../helpers/policy/zdtm-tests.ts';
 
 const lab = virtualLabForJobs();
 
+testPassedBlocks(lab);
 testCapturedState(lab);
 testFilesAsAtHome(lab);
 testPidRanges(lab, 12);
