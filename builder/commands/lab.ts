@@ -8,6 +8,7 @@ import { copyVerb } from './lab/copy.ts';
 import { cutVerb, mendVerb } from './lab/cut.ts';
 import { downVerb } from './lab/down.ts';
 import { execVerb } from './lab/exec.ts';
+import { linkVerb } from './lab/link.ts';
 import { listVerb } from './lab/list.ts';
 import { killVerb, offVerb, startVerb } from './lab/power.ts';
 import { speedVerb } from './lab/speed.ts';
@@ -34,6 +35,7 @@ export const labVerb = defineVerb({
     cutVerb,
     mendVerb,
     speedVerb,
+    linkVerb,
     killVerb,
     offVerb,
     startVerb,

@@ -1,6 +1,7 @@
 // The network of a native lab: one bridge per segment and a DHCP server, all in the machine `room`.
 
 import { PlumpError } from '#runtime/common/base/errors.ts';
+import type { LinkLimits } from '../room/link-limits.ts';
 import type { Seat } from '../room/seats.ts';
 import type { Pc } from '../types.ts';
 
@@ -9,8 +10,24 @@ const FILTER = `table bridge lab {
   chain forward { type filter hook forward priority 0; iifname . oifname @pairs drop; }
 }`;
 
+const BRIDGE = 'type bridge forward_delay 0 mcast_snooping 0';
+/** The largest that a tap accepts, so that the machine's own MTU is the limit. */
+const TAP_MTU = 65_521;
+/** The interfaces that are about to be deleted together. */
+const REMOVED_GROUP = 1;
+
+/** The interfaces of a link with limits: its cable ends in `bridge`, and lab-link joins the taps `inner` and `outer`. */
+interface Detour {
+  readonly bridge: string;
+  readonly inner: string;
+  /** It takes the cable's place in the segment's bridge. */
+  readonly outer: string;
+}
+
 export class Bridges {
   readonly #room: Pc;
+  /** The names of the machines whose links have limits. */
+  readonly #limited = new Set<string>();
 
   private constructor(room: Pc) {
     this.#room = room;
@@ -24,7 +41,7 @@ export class Bridges {
   ): Promise<Bridges> {
     const bridges = new Bridges(room);
     const lines = Array.from({ length: segments }, (_, k) => [
-      `link add br${k} up type bridge forward_delay 0 mcast_snooping 0`,
+      `link add br${k} up ${BRIDGE}`,
       `address add 10.77.${k}.254/24 dev br${k}`,
     ]);
     await bridges.#ip(['link set lo up', ...lines.flat()]);
@@ -36,7 +53,36 @@ export class Bridges {
 
   /** Connects the cables of a machine that runs, and undoes {@link cut}. */
   plug(seat: Seat): Promise<void> {
-    return this.#ip(seat.cards.map(({ segment }, k) => `link set ${seat.name}-${k} master br${segment} up`));
+    const isLimited = this.#limited.has(seat.name);
+    const lines = seat.cards.map(({ segment }, k) => {
+      const port = `${seat.name}-${k}`;
+      return `link set ${port} master ${isLimited ? detourOf(port).bridge : `br${segment}`} up`;
+    });
+    return this.#ip(lines);
+  }
+
+  /** Replaces the limits of a machine's links. They apply from the next {@link plug}. */
+  async limit(seat: Seat, limits: LinkLimits | undefined): Promise<void> {
+    const detours = portsOf(seat).map(detourOf);
+    // lab-link ends when it loses one tap, and the other then disappears by itself. So both are deleted in one step.
+    const remove = ({ bridge, inner, outer }: Detour) => [
+      `link set ${inner} group ${REMOVED_GROUP}`,
+      `link set ${outer} group ${REMOVED_GROUP}`,
+      `link set ${bridge} group ${REMOVED_GROUP}`,
+    ];
+    if (this.#limited.delete(seat.name))
+      await this.#ip([...detours.flatMap(remove), `link delete group ${REMOVED_GROUP}`]);
+    if (limits === undefined) return;
+    const oneWayMicroseconds = Math.round(limits.roundTripMs * 500);
+    for (const [k, { bridge, inner, outer }] of detours.entries()) {
+      await this.#run(['/run/plumpos-lab/lab-link', inner, outer, `${limits.bitsPerSecond}`, `${oneWayMicroseconds}`]);
+      await this.#ip([
+        `link add ${bridge} up ${BRIDGE}`,
+        `link set ${inner} mtu ${TAP_MTU} master ${bridge} up`,
+        `link set ${outer} mtu ${TAP_MTU} master br${seat.cards[k]?.segment} up`,
+      ]);
+    }
+    this.#limited.add(seat.name);
   }
 
   /** Disconnects a machine that runs. With `carrier` its NICs lose their link. */
@@ -50,8 +96,9 @@ export class Bridges {
   }
 
   cutBetween(first: readonly Seat[], second: readonly Seat[]): Promise<void> {
-    const others = second.flatMap(portsOf);
-    const pairs = first.flatMap(portsOf).flatMap((a) => others.flatMap((b) => [`"${a}" . "${b}"`, `"${b}" . "${a}"`]));
+    const endsOf = (seats: readonly Seat[]) => seats.flatMap(portsOf).flatMap((port) => [port, detourOf(port).outer]);
+    const others = endsOf(second);
+    const pairs = endsOf(first).flatMap((a) => others.flatMap((b) => [`"${a}" . "${b}"`, `"${b}" . "${a}"`]));
     return this.#nft([`add element bridge lab pairs { ${pairs.join(', ')} }`]);
   }
 
@@ -71,6 +118,10 @@ export class Bridges {
     const { status, stderr } = await this.#room.channel.exec(argv, { stdin });
     if (status !== 0) throw new PlumpError('PLUMP_LAB', `cannot set up the lab's network: ${stderr.toString().trim()}`);
   }
+}
+
+function detourOf(port: string): Detour {
+  return { bridge: `${port}-br`, inner: `${port}-in`, outer: `${port}-out` };
 }
 
 function portsOf({ name, cards }: Seat): string[] {

@@ -9,6 +9,7 @@ import { MASKED_UNITS } from '../head/packages.ts';
 import { dnsmasqConfig } from '../infra/dnsmasq-config.ts';
 import { labKernel } from '../lab-kernel.ts';
 import { headPrograms } from '../room/head-join.ts';
+import type { LinkLimits } from '../room/link-limits.ts';
 import type { LabPc, Machine, PowerOn } from '../room/machine.ts';
 import type { Addition, LabOptions, LabPlatform } from '../room/platform.ts';
 import { allSeats, type Seat, segmentsOf } from '../room/seats.ts';
@@ -105,6 +106,12 @@ export class NativePlatform implements LabPlatform {
     const { bridges } = this.#parts;
     await bridges.restorePairs();
     for (const { seat, state, fault } of machines) if (state !== 'off' && fault !== undefined) await bridges.plug(seat);
+  }
+
+  async limitLink(machine: Machine, limits: LinkLimits | undefined): Promise<void> {
+    const { bridges } = this.#parts;
+    await bridges.limit(machine.seat, limits);
+    if (machine.state !== 'off' && machine.fault === undefined) await bridges.plug(machine.seat);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -19,6 +19,7 @@ const REQUESTS = {
   cut: { name: 'text', other: 'text', carrier: 'flag' },
   mend: {},
   speed: { names: 'words', fraction: 'number' },
+  link: { names: 'words', limits: 'text' },
   kill: { names: 'words' },
   start: { names: 'words' },
   off: { names: 'words' },

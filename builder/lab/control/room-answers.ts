@@ -2,6 +2,7 @@
 
 import { PlumpError } from '#runtime/common/base/errors.ts';
 import { FRAME } from '../frames.ts';
+import { type LinkLimits, parseLinkLimits } from '../room/link-limits.ts';
 import type { Machine, MachineState } from '../room/machine.ts';
 import type { Lab } from '../room/room.ts';
 import { waitForConvergence } from '../room/settled.ts';
@@ -21,6 +22,8 @@ export interface MachineView {
   readonly speed: number;
   /** The fault that `lab cut` injected. */
   readonly fault?: Machine['fault'];
+  /** The limits that `lab link` has set. */
+  readonly link?: LinkLimits;
   /** Seconds from the last power-on until the machine was up and had joined. */
   readonly upAfter?: number;
   /** The PID of its QEMU process or, in a native lab, of its init. */
@@ -39,6 +42,11 @@ export function labRequestHandler(
 ): (request: LabRequest, wire: Wire) => Promise<unknown> {
   const machines = (names: readonly string[]) => names.map((name) => lab.machine(name));
   const views = (selected: readonly Machine[]) => selected.map(viewOf);
+  const applyTo = async (names: readonly string[], change: (machine: Machine) => Promise<unknown>) => {
+    const selected = machines(names);
+    await Promise.all(selected.map(change));
+    return views(selected);
+  };
   const handlers: Handlers = {
     list: async () => views(lab.machines),
     add: async (addition) => {
@@ -63,21 +71,14 @@ export function labRequestHandler(
       await lab.mend();
       return views(lab.machines);
     },
-    speed: async ({ names, fraction }) => {
+    speed: ({ names, fraction }) => applyTo(names, (machine) => machine.setSpeed(fraction)),
+    link: async ({ names, limits }) => {
       const selected = machines(names);
-      for (const machine of selected) await machine.setSpeed(fraction);
+      for (const machine of selected) await lab.limitLink(machine, parseLinkLimits(limits));
       return views(selected);
     },
-    kill: async ({ names }) => {
-      const selected = machines(names);
-      await Promise.all(selected.map((machine) => machine.kill()));
-      return views(selected);
-    },
-    off: async ({ names }) => {
-      const selected = machines(names);
-      await Promise.all(selected.map((machine) => machine.off()));
-      return views(selected);
-    },
+    kill: ({ names }) => applyTo(names, (machine) => machine.kill()),
+    off: ({ names }) => applyTo(names, (machine) => machine.off()),
     start: async ({ names }) => {
       const selected = machines(names);
       await lab.start(selected);
@@ -97,7 +98,7 @@ async function vmOf(lab: Lab, name: string): Promise<Pc> {
 }
 
 export function viewOf(machine: Machine): MachineView {
-  const { name, state, seat, speed, fault, upAfter, pid } = machine;
+  const { name, state, seat, speed, fault, link, upAfter, pid } = machine;
   return {
     name,
     kind: seat.kind,
@@ -106,6 +107,7 @@ export function viewOf(machine: Machine): MachineView {
     addresses: seat.cards.flatMap(({ address }) => address ?? []),
     speed,
     ...(fault === undefined ? {} : { fault }),
+    ...(link === undefined ? {} : { link }),
     ...(upAfter === undefined ? {} : { upAfter }),
     ...(pid === undefined ? {} : { pid }),
   };

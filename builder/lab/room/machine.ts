@@ -5,6 +5,7 @@ import { BootWatch } from '../boot-watch.ts';
 import { shownCommand } from '../command-line.ts';
 import type { Pc } from '../types.ts';
 import { crashReport } from './crash-report.ts';
+import type { LinkLimits } from './link-limits.ts';
 import type { Seat } from './seats.ts';
 
 /** A machine of a lab that has power. Disposing it cuts the power. */
@@ -49,6 +50,7 @@ export class Machine {
   upAfter: number | undefined;
   /** The switch drops its frames (`cut`), or its links are down (`unplugged`). */
   fault: 'cut' | 'unplugged' | undefined;
+  link: LinkLimits | undefined;
 
   constructor(parts: MachineParts) {
     this.#parts = parts;

@@ -5,6 +5,7 @@ import type { Medium } from '../boot-request.ts';
 import type { HeadKind } from '../head/packages.ts';
 import type { LabSupplies } from '../supplies.ts';
 import type { Firmware, Pc } from '../types.ts';
+import type { LinkLimits } from './link-limits.ts';
 import type { Machine, PowerOn } from './machine.ts';
 import type { PerName } from './per-name.ts';
 import type { LabImage } from './room-image.ts';
@@ -72,4 +73,6 @@ export interface LabPlatform extends AsyncDisposable {
   cutBetween(first: readonly Seat[], second: readonly Seat[]): Promise<void>;
   /** Undoes every cut. The loss and the delay that the lab was started with remain. */
   mend(machines: readonly Machine[]): Promise<void>;
+  /** Replaces the limits of a machine's links. @throws PlumpError PLUMP_USAGE if this platform has none. */
+  limitLink(machine: Machine, limits: LinkLimits | undefined): Promise<void>;
 }

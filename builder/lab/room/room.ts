@@ -4,6 +4,7 @@ import pLimit, { type LimitFunction } from 'p-limit';
 import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { Pc } from '../types.ts';
 import { waitForHead, joinHead } from './head-join.ts';
+import type { LinkLimits } from './link-limits.ts';
 import { Machine } from './machine.ts';
 import type { Addition, LabOptions, LabPlatform } from './platform.ts';
 import { checkNumber, type Seat, seat } from './seats.ts';
@@ -86,6 +87,12 @@ export class Lab implements AsyncDisposable {
     await this.#platform.mend(this.machines);
     this.hasCutPairs = false;
     for (const machine of this.machines) machine.fault = undefined;
+  }
+
+  /** Replaces the limits of a machine's links. They outlast cuts and restarts. */
+  async limitLink(machine: Machine, limits: LinkLimits | undefined): Promise<void> {
+    await this.#platform.limitLink(machine, limits);
+    machine.link = limits;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

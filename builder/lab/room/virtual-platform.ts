@@ -3,6 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
+import { PlumpError } from '#runtime/common/base/errors.ts';
 import { LAB_CPU } from '../../plan/arch.ts';
 import { checkFirmware } from '../boot-request.ts';
 import { headImage } from '../head/head-image.ts';
@@ -105,6 +106,12 @@ export class VirtualPlatform implements LabPlatform {
       for (const port of this.#ports.get(machine.name) ?? []) port.fault({ cut: false });
       await this.#setLinks(machine, true);
     }
+  }
+
+  async limitLink(): Promise<void> {
+    throw new PlumpError('PLUMP_USAGE', 'lab link needs a native lab', {
+      hint: 'start the lab with --native; virtual PCs have lab up --delay and --loss',
+    });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

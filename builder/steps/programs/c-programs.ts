@@ -15,6 +15,7 @@ const DIRECTORY_OF = {
   homefs: 'node-runtime/jobs/homefs',
   'lab-agent': 'builder/lab/native/lab-agent',
   'lab-criu.so': 'builder/lab/native/lab-criu.so',
+  'lab-link': 'builder/lab/native/lab-link',
   'lab-tunnel': 'builder/lab/native/lab-tunnel',
   'log-gate': 'node-runtime/policy/submissions/native/log-gate',
   mfs: 'node-runtime/jobs/mfs/native/mfs',
@@ -28,7 +29,7 @@ const DIRECTORY_OF = {
 export type CProgram = keyof typeof DIRECTORY_OF;
 export const C_PROGRAMS = Object.keys(DIRECTORY_OF) as readonly CProgram[];
 /** Only the native lab uses these, and brings them along. */
-const NATIVE_LAB_PROGRAMS: readonly CProgram[] = ['lab-criu.so', 'lab-tunnel'];
+const NATIVE_LAB_PROGRAMS: readonly CProgram[] = ['lab-criu.so', 'lab-link', 'lab-tunnel'];
 /** The programs of a node. */
 export const IMAGE_PROGRAMS = C_PROGRAMS.filter((name) => !NATIVE_LAB_PROGRAMS.includes(name));
 

@@ -130,6 +130,24 @@ while not os.path.exists("go"): time.sleep(0.05)`;
   t.deepEqual([status, stdout], [0, 'moved\n'], stderr);
 });
 
+test.serial('lab link limits and delays both directions of one machine, until it is removed', async (t) => {
+  const interfaces = async () => (await lab.on('room', 'ls', '/sys/devices/virtual/net')).split(/\s+/);
+  const unlimited = await interfaces();
+  await lab.ok('link', '1gbit', 'head');
+  await lab.ok('link', '4mbit,60ms', 'head');
+  // Each direction needs 100 ms for these bytes. A busy machine can only add to the time.
+  const ping = async () => (await lab.exec('n1', ['ping', '-c', '1', '-s', '50000', '10.77.0.201'])).stdout;
+  const reply = await lab.until(ping, (output) => output.includes('time='));
+  t.true(Number(/time=([\d.]+)/.exec(reply)?.[1]) >= 260, reply);
+  await lab.ok('cut', 'head', 'n1');
+  t.not((await lab.exec('n1', ['ping', '-c', '1', '-W', '1', '10.77.0.201'])).status, 0);
+  await lab.ok('mend');
+  await lab.ok('link', 'full', 'head');
+  t.deepEqual(await interfaces(), unlimited);
+  await lab.until(ping, (output) => output.includes('time='));
+  await lab.settle('head', ALL_ALIVE);
+});
+
 test.serial('cut, mend, kill, start, add and off work as in the virtual lab', async (t) => {
   for (const cut of [['n2'], ['n2', '--carrier'], ['head,n1', 'n2']]) {
     await lab.ok('cut', ...cut);

@@ -35,7 +35,7 @@ export function nativeOr(...virtualOptions: string[]): string[] {
 }
 
 /** The `plumpos lab` commands that only send a request to the lab process. */
-const IN_PROCESS_COMMANDS = new Set(['list', 'add', 'copy', 'cut', 'mend', 'speed', 'kill', 'off', 'start']);
+const IN_PROCESS_COMMANDS = new Set(['list', 'add', 'copy', 'cut', 'mend', 'speed', 'link', 'kill', 'off', 'start']);
 
 interface AskOptions {
   readonly user?: string;
