@@ -1,8 +1,10 @@
 // Connects the parts of a running batch to each other and to this process.
+import { systemClock } from '../../../common/base/clock.ts';
 import type { Io } from '../../../common/cli/verb.ts';
 import { type Detachment, writeOnce } from './detachment.ts';
+import { flushDisks } from './flush-disks.ts';
 import type { JobLog } from './job-log.ts';
-import { jobRecorder } from './job-recorder.ts';
+import { type JobRecorder, jobRecorder } from './job-recorder.ts';
 import { JobRunner } from './job-runner.ts';
 import type { OpenBatch, Settings } from './open-batch.ts';
 import { MAX_JOBS } from './option-values.ts';
@@ -70,7 +72,7 @@ async function runJobs(
     results,
     runner,
     output,
-    record: log && jobRecorder(log, detached),
+    recorder: log && recorderOf(log, detached),
     persistResult: detached?.persistResult ?? writeOnce,
     onStalled: detached?.onStalled,
     isWindowStrict: settings.jobs !== undefined,
@@ -91,6 +93,11 @@ async function runJobs(
     io.signal.removeEventListener('abort', stop);
     process.off('exit', exiting);
   }
+}
+
+function recorderOf(log: JobLog, detached: Detachment | undefined): JobRecorder {
+  const directories = [process.cwd(), process.env['HOME'] ?? '/'];
+  return jobRecorder({ log, clock: systemClock(), flush: () => flushDisks(directories), detached });
 }
 
 /**

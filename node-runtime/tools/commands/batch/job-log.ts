@@ -35,12 +35,17 @@ export const PLUMPOS_FAILED = 125;
 const COLUMNS = 'Seq\tHost\tStarttime\tJobRuntime\tSend\tReceive\tExitval\tSignal\tCommand';
 const HEADER = `${COLUMNS} (v1)`;
 const ENTRY = /^([1-9]\d{0,8})\t([^\t]*)(?:\t[^\t]*){2}\t([^\t]*)\t[^\t]*\t(-?\d{1,3})\t(\d{1,2})\t(.*?)\r?$/s;
+/** A longer group of lines takes several writes, so that a reader knows how far back a power cut can reach. */
+const MAX_WRITE_BYTES = 2 ** 16;
 
 export function hasFailed({ status, signal }: JobExit): boolean {
   return status !== 0 || signal !== 0;
 }
 
-/** Each line is flushed before the next is written, so a power cut can damage only the last one, which is dropped. */
+/**
+ * Each write is flushed before the next begins, so a power cut can damage only the last one. Its lines are dropped from
+ * the first damaged one on.
+ */
 export class JobLog implements AsyncDisposable {
   readonly #handle: FileHandle;
   readonly #file: string;
@@ -116,8 +121,8 @@ export class JobLog implements AsyncDisposable {
   }
 
   /** Calls must not overlap, and a failed one may be repeated. @throws PlumpError PLUMP_DISK */
-  async append(entry: LogEntry): Promise<void> {
-    await this.#write(lineOf(entry)).catch((cause: unknown) => Promise.reject(diskError(this.#file, cause)));
+  async append(...entries: readonly LogEntry[]): Promise<void> {
+    await this.#write(entries.map(lineOf)).catch((cause: unknown) => Promise.reject(diskError(this.#file, cause)));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -128,6 +133,7 @@ export class JobLog implements AsyncDisposable {
   async #read(entries: boolean): Promise<void> {
     let [rest, number] = ['', 0];
     const chunk = Buffer.alloc(2 ** 16);
+    const lastWriteFrom = (await this.#handle.stat()).size - MAX_WRITE_BYTES;
     for (let at = 0; ; ) {
       const { bytesRead } = await this.#handle.read(chunk, 0, chunk.length, at);
       if (bytesRead === 0) break;
@@ -136,7 +142,9 @@ export class JobLog implements AsyncDisposable {
       rest = lines.pop() ?? '';
       for (const line of lines) {
         if (++number === 1) this.#checkHeader(line);
-        else this.#readEntry(line, number, bytesRead < chunk.length && line === lines.at(-1));
+        // After a power cut, a block that did not reach the disk reads as NUL bytes, even if a later one did.
+        else if (line.includes('\0') && this.#size + line.length >= lastWriteFrom) return;
+        else this.#readEntry(line, number);
         if (!entries) return;
       }
     }
@@ -155,9 +163,7 @@ export class JobLog implements AsyncDisposable {
     this.#size = line.length + 1;
   }
 
-  #readEntry(line: string, number: number, isLast: boolean): void {
-    // After a power cut, a block that did not reach the disk reads as NUL bytes.
-    if (isLast && line.includes('\0')) return;
+  #readEntry(line: string, number: number): void {
     const isOwn = this.#size >= this.#ownFrom;
     this.#size += line.length + 1;
     if (line.trim() === '') return;
@@ -177,16 +183,18 @@ export class JobLog implements AsyncDisposable {
     if (this.#earlier.length === 0) this.#size = 0;
     await this.#handle.truncate(this.#size);
     if (this.#size > 0) return;
-    await this.#write(HEADER);
+    await this.#write([HEADER]);
     await using directory = await open(path.dirname(this.#file), 'r');
     await directory.sync();
   }
 
-  async #write(line: string): Promise<void> {
-    const bytes = Buffer.from(`${line}\n`, 'latin1');
-    for (let done = 0; done < bytes.length; )
-      done += (await this.#handle.write(bytes, done, bytes.length - done, this.#size + done)).bytesWritten;
-    await this.#handle.datasync();
+  async #write(lines: readonly string[]): Promise<void> {
+    const bytes = Buffer.from(lines.map((line) => `${line}\n`).join(''), 'latin1');
+    for (let done = 0; done < bytes.length; ) {
+      const end = Math.min(done + MAX_WRITE_BYTES, bytes.length);
+      while (done < end) done += (await this.#handle.write(bytes, done, end - done, this.#size + done)).bytesWritten;
+      await this.#handle.datasync();
+    }
     this.#size += bytes.length;
   }
 

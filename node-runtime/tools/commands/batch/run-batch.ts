@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { garbageCollector } from './collect-garbage.ts';
 import type { Persist } from './detachment.ts';
 import type { HostedExit, LogEntry } from './job-log.ts';
+import type { JobRecorder } from './job-recorder.ts';
 import type { Attempt, JobRunner } from './job-runner.ts';
 import { type Buffering, JobOutput, type Output } from './output.ts';
 import { type Job, pendingJobs, type Plan } from './pending-jobs.ts';
@@ -14,8 +15,8 @@ export interface BatchParts {
   readonly runner: JobRunner;
   readonly output: Output;
   readonly progress: Progress;
-  /** Adds a job to the job log, if there is one. */
-  readonly record: ((entry: LogEntry) => Promise<void>) | undefined;
+  /** Adds jobs to the job log, if there is one. */
+  readonly recorder: JobRecorder | undefined;
   /** If it is set, the output goes there instead of being printed. */
   readonly results: ResultsDirectory | undefined;
   readonly persistResult: Persist;
@@ -79,7 +80,9 @@ export class Batch {
       // Closing the input may have cut a row short.
       if (!this.#closed.signal.aborted) throw error;
     } finally {
-      await this.#until(() => this.#unprinted.size + this.#unlogged === 0);
+      await this.#until(() => this.#unprinted.size === 0);
+      this.#parts.recorder?.stopWaiting();
+      await this.#until(() => this.#unlogged === 0);
       clearInterval(timer);
       clearInterval(recounts);
     }
@@ -89,6 +92,7 @@ export class Batch {
   /** Terminates the jobs. They are not logged, so `--resume` runs them again. */
   stop(force = false): void {
     this.#close();
+    this.#parts.recorder?.stopWaiting();
     this.#parts.runner.stop(force);
   }
 
@@ -204,7 +208,7 @@ export class Batch {
   /** The next job's output does not wait for the disk. */
   async #log(entry: LogEntry): Promise<void> {
     this.#unlogged++;
-    await this.#parts.record?.(entry).catch((error: unknown) => this.#fail(error));
+    await this.#parts.recorder?.add(entry).catch((error: unknown) => this.#fail(error));
     this.#unlogged--;
     this.#wake();
   }

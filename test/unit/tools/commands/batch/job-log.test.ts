@@ -31,6 +31,34 @@ test('a log that a power cut has cut off or padded at any byte keeps its whole l
   }
 });
 
+test('a hole that a power cut has left in the last group drops its lines from there on, and doubles none', async (t) => {
+  const file = fileWith(t, '');
+  const entries = [1, 2, 3, 4].map((seq) => ({ ...ENTRY, seq, command: `echo ${seq}` }));
+  {
+    await using log = await JobLog.open(file, 'replace');
+    await log.append(...entries);
+  }
+  const whole = readFileSync(file);
+  for (let at = whole.indexOf('\n') + 1; at < whole.length; at += 7) {
+    writeFileSync(file, Buffer.from(whole).fill(0, at, Math.min(at + 20, whole.length)));
+    await using log = await JobLog.open(file, 'keep');
+    t.is(log.size, whole.lastIndexOf('\n', at - 1) + 1);
+    await log.append(...entries.filter(({ seq, command }) => log.earlier(seq, command) === undefined));
+    t.deepEqual(readFileSync(file), whole, `${at}`);
+  }
+});
+
+test('a group that needs several writes is logged whole, and a hole before the last write is refused', async (t) => {
+  const file = fileWith(t, '');
+  const command = 'x'.repeat(50_000);
+  await using log = await JobLog.open(file, 'replace');
+  await log.append(...[1, 2, 3].map((seq) => ({ ...ENTRY, seq, command })));
+  await using again = await JobLog.open(file, 'read');
+  for (const seq of [1, 2, 3]) t.deepEqual(again.earlier(seq, command), { status: 0, signal: 0 });
+  writeFileSync(file, readFileSync(file).fill(0, GNU_HEADER.length + 5, 4096));
+  await t.throwsAsync(JobLog.open(file, 'keep'), { message: /log:2: this is not a line of a job log/ });
+});
+
 test("GNU parallel's log can be resumed, but only with the same commands", async (t) => {
   const file = fileWith(t, `${GNU_HEADER}2\t:\t1798315605.312\t     0.003\t0\t2\t0\t9\techo 1\n`);
   await using log = await JobLog.open(file, 'keep');
