@@ -43,13 +43,13 @@ export async function findMappedLocks(processes: readonly MappingProcess[]): Pro
     // On an overlay, the two files can show different devices.
     const holder = byInode.get(inode)?.find(({ mapping }) => isOwn || mapping.file === `${device} ${inode}`);
     if (holder === undefined) continue;
-    // Shared locks can have equal lines, and a descriptor explains only one of them.
-    const descriptors = pids.reduce((sum, pid) => sum + countDescriptorsWith(pid, line), 0);
-    if (descriptors >= text.split(`: ${line}\n`).length - 1) continue;
+    // Shared locks can have equal lines, and an open file explains only one. Descriptors at one offset may share it.
+    const openFiles = new Set(pids.flatMap((pid) => offsetsOfDescriptorsWith(pid, line))).size;
+    if (openFiles >= text.split(`: ${line}\n`).length - 1) continue;
     const outside = isOwn ? 'no' : await isHeldOutside(pids, Number(taker), line, holder.mapping);
     if (outside === 'yes') continue;
     const range = { start: Number(start), end: end === 'EOF' ? -1 : Number(end) };
-    const others = { isAwaited: text.includes(`\n${number}: ->`), isUncertain: outside === 'maybe' || descriptors > 0 };
+    const others = { isAwaited: text.includes(`\n${number}: ->`), isUncertain: outside === 'maybe' || openFiles > 0 };
     locks.push({ ...holder, line, isFlock: kind === 'FLOCK', isWrite: mode === 'WRITE', ...range, ...others });
   }
   // An outsider that has released its lock during the search must not count as absent.
@@ -72,9 +72,10 @@ function hasOtherMapping(
     .some(({ pid, mapping }) => baseOf(mapping) !== baseOf(lock.mapping) || (hasSeveralLocks && pid !== lock.pid));
 }
 
-function countDescriptorsWith(pid: number, line: string): number {
+function offsetsOfDescriptorsWith(pid: number, line: string): string[] {
   const files = readDescriptors(pid).filter(({ target }) => target.startsWith('/'));
-  return files.filter(({ fd }) => readText(`/proc/${pid}/fdinfo/${fd}`).includes(`: ${line}\n`)).length;
+  const infos = files.map(({ fd }) => readText(`/proc/${pid}/fdinfo/${fd}`));
+  return infos.filter((info) => info.includes(`: ${line}\n`)).map((info) => /^pos:\s*(\d+)/.exec(info)?.[1] ?? '');
 }
 
 async function isHeldOutside(
@@ -88,7 +89,7 @@ async function isHeldOutside(
   let isMapped = false;
   for (const pid of others) {
     await yieldToOthers();
-    if (countDescriptorsWith(pid, line) > 0) return 'yes';
+    if (offsetsOfDescriptorsWith(pid, line).length > 0) return 'yes';
     isMapped ||= (await readMappings(pid, 'maps')).some((mapping) => mapping.file === file);
   }
   return isMapped ? 'maybe' : 'no';
