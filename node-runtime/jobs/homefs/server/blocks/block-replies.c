@@ -89,9 +89,7 @@ static void name_holder(struct block_note *note, const struct page_range *range,
 		return;
 	uint32_t start = (choice.first - range->first) * PAGE_BYTES, rest = note->place.length - start;
 	uint32_t length = choice.count * PAGE_BYTES < rest ? choice.count * PAGE_BYTES : rest;
-	/* The record is cleared for a moment when its host is woken. */
-	if ((note->holder_port = choice.record->store.port) == 0)
-		return;
+	note->holder_port = choice.record->store.port;
 	note->held_start = start;
 	note->holder_address = choice.record->address;
 	note->reread.holder = choice.id;

@@ -54,7 +54,9 @@ void table_publish(const struct in6_addr *address, const struct block_store *sto
 {
 	if (own == NULL && (own = claim_record()) == NULL)
 		return;
-	memset(own, 0, sizeof *own);
+	table_withdraw();
+	memset(own->buckets, 0, sizeof own->buckets);
+	memset(own->slots, 0, sizeof own->slots);
 	own->address = *address;
 	own->store = *store;
 	own->role = *role;

@@ -54,7 +54,7 @@ static struct holder_choice longest_run(const struct holder_record *record, cons
 {
 	const struct held_slot *const slots[2] = { table_find(record, range->tags[0]),
 		                                   table_find(record, range->tags[1]) };
-	struct holder_choice run = { .record = record, .id = record->id };
+	struct holder_choice run = { .record = record, .id = __atomic_load_n(&record->id, __ATOMIC_SEQ_CST) };
 	for (unsigned page = range->first, count = 0; page < range->first + range->count; page++) {
 		const struct held_slot *slot = slots[page / SLOT_PAGES];
 		count = slot != NULL && (slot->pages >> page % SLOT_PAGES & 1) ? count + 1 : 0;
@@ -63,6 +63,9 @@ static struct holder_choice longest_run(const struct holder_record *record, cons
 			run.count = count;
 		}
 	}
+	/* Its host may have begun to rest since the caller has seen the record. */
+	if (run.id == 0)
+		run.count = 0;
 	if (run.count > 0)
 		describe_run(&run, slots);
 	return run;
