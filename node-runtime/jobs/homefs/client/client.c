@@ -14,6 +14,7 @@
 #include "../wire.h"
 #include "baseline-budget.h"
 #include "blocks/block-reads.h"
+#include "blocks/block-store.h"
 #include "forward.h"
 #include "invalidation-queues.h"
 #include "kernel.h"
@@ -118,7 +119,7 @@ void client_run(const struct sockaddr_in6 *server, uid_t uid, const char *direct
 	announce(0);
 	for (;;) {
 		fds[POLL_WIRE] = wire_flush();
-		long timeout_ms = baseline_budget_enforce();
+		long timeout_ms = earlier(baseline_budget_enforce(), store_mark_old());
 		timeout_ms = earlier(timeout_ms, earlier(queues_retry(), settling_timeout()));
 		timeout_ms = earlier(timeout_ms, fds[POLL_WIRE].fd < 0 ? reconnect(server) : -1);
 		fds[POLL_NEWCOMER] = (struct pollfd){ newcomer.fd, has_greeted ? POLLIN : POLLOUT, 0 };

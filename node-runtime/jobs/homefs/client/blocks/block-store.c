@@ -1,6 +1,6 @@
 /*
- * The blocks that this host keeps for other hosts. Their pages are marked with MADV_FREE, so they count as available
- * memory. A page that the kernel has taken reads as zeros, which the checksum in a ticket reveals.
+ * The blocks that this host keeps for other hosts. All but the newest are marked with MADV_FREE, so they count as
+ * available memory. A page that the kernel has taken reads as zeros, which the checksum in a ticket reveals.
  */
 #define _GNU_SOURCE
 #include "block-store.h"
@@ -12,9 +12,13 @@
 #include <time.h>
 
 #include "../../extents.h"
+#include "native/clock.h"
 
-/* The store takes at most a quarter of the RAM. Below 48 MB, hosts would drift apart by more than it holds. */
-enum { RAM_DIVISOR = 4, MIN_SLOTS = 192 };
+/* The store takes a quarter of the RAM that a node does not need for itself. Less than 16 MB would hardly help. */
+enum { RESERVED_BYTES = 160 << 20, RAM_DIVISOR = 4, MIN_SLOTS = 64 };
+/* The kernel takes marked pages before any other cache. So the newest eighth of the store stays unmarked for a while.
+ */
+enum { FRESH_DIVISOR = 8, FRESH_MS = 30000, MAX_FRESH = 8192 };
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t has_changed;
@@ -23,6 +27,12 @@ static unsigned slot_count;
 static struct block_role own_role;
 static uint64_t announced_serial;
 static struct list awaited;
+/* A ring of the unmarked blocks, which only the event loop uses. */
+static struct fresh_block {
+	struct block_place place;
+	long long until;
+} fresh[MAX_FRESH];
+static size_t oldest_fresh, fresh_count, fresh_bytes;
 
 unsigned store_open(void)
 {
@@ -32,7 +42,8 @@ unsigned store_open(void)
 	pthread_cond_init(&has_changed, &attributes);
 	struct sysinfo machine = { 0 };
 	sysinfo(&machine);
-	uint64_t wanted = (uint64_t)machine.totalram * machine.mem_unit / RAM_DIVISOR / SLOT_BYTES;
+	uint64_t ram = (uint64_t)machine.totalram * machine.mem_unit;
+	uint64_t wanted = ram < RESERVED_BYTES ? 0 : (ram - RESERVED_BYTES) / RAM_DIVISOR / SLOT_BYTES;
 	size_t count = wanted < MAX_SLOTS ? (size_t)wanted : MAX_SLOTS, bytes = count * SLOT_BYTES;
 	if (count < MIN_SLOTS)
 		return 0;
@@ -49,6 +60,7 @@ void store_reset(const struct block_role *role)
 		return;
 	pthread_mutex_lock(&mutex);
 	own_role = *role;
+	fresh_count = fresh_bytes = 0;
 	madvise(memory, (size_t)slot_count * SLOT_BYTES, MADV_DONTNEED);
 	pthread_mutex_unlock(&mutex);
 }
@@ -74,6 +86,34 @@ static struct part part_of(const struct block_place *place, int is_second)
 	return (struct part){ slot + place->offset, first_length };
 }
 
+static int is_fresh(const struct fresh_block *oldest)
+{
+	return fresh_count < MAX_FRESH && fresh_bytes <= (size_t)slot_count * SLOT_BYTES / FRESH_DIVISOR &&
+	       time_until(oldest->until) > 0;
+}
+
+long store_mark_old(void)
+{
+	for (; fresh_count > 0; fresh_count--, oldest_fresh = (oldest_fresh + 1) % MAX_FRESH) {
+		const struct fresh_block *oldest = &fresh[oldest_fresh];
+		if (is_fresh(oldest))
+			return time_until(oldest->until);
+		for (int is_second = 0; is_second < 2; is_second++) {
+			struct part part = part_of(&oldest->place, is_second);
+			madvise(part.start, part.length, MADV_FREE);
+		}
+		fresh_bytes -= oldest->place.length;
+	}
+	return -1;
+}
+
+static void add_fresh(const struct block_place *place)
+{
+	fresh[(oldest_fresh + fresh_count++) % MAX_FRESH] = (struct fresh_block){ *place, monotonic_ms() + FRESH_MS };
+	fresh_bytes += place->length;
+	store_mark_old();
+}
+
 void store_announce(struct awaited_block *block)
 {
 	pthread_mutex_lock(&mutex);
@@ -89,12 +129,13 @@ void store_finish(struct awaited_block *block, const void *data)
 	for (int is_second = 0; keeps && is_second < 2; is_second++) {
 		struct part part = part_of(&block->place, is_second);
 		memcpy(part.start, data, part.length);
-		madvise(part.start, part.length, MADV_FREE);
 		data = (const char *)data + part.length;
 	}
 	list_remove(&block->link);
 	pthread_cond_broadcast(&has_changed);
 	pthread_mutex_unlock(&mutex);
+	if (keeps)
+		add_fresh(&block->place);
 }
 
 int store_accepts(const struct block_ticket *ticket, const struct in6_addr *asker)

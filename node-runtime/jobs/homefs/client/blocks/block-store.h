@@ -22,6 +22,9 @@ void store_reset(const struct block_role *role);
 void store_announce(struct awaited_block *block);
 void store_finish(struct awaited_block *block, const void *data);
 
+/* Lets the kernel take the blocks that are no longer new. Returns the milliseconds until the next call, or -1. */
+long store_mark_old(void);
+
 /* Any thread may call the following. */
 
 int store_accepts(const struct block_ticket *ticket, const struct in6_addr *asker);
