@@ -21,7 +21,7 @@ A host asks this PC at each open of one of your files, but not in a directory of
 environment. A change there reaches the next job, and a running job at the latest when it takes a lock. Do not declare
 a directory that holds results.
 
-A change applies to new jobs, and a head keeps both lists over reboots. Without a directory, the command prints them.`,
+A change applies from your next job, and a head keeps both lists over reboots. Without a directory, the command prints them.`,
   examples: [
     'plumpos mounts --add /net/data ~/server',
     'plumpos mounts --installed ~/miniforge3',

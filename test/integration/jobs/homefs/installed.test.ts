@@ -85,6 +85,23 @@ test.serial('what leaves a declared directory, or has a link outside, follows th
   t.is(await opensOf('old/env/h'), 1);
 });
 
+test.serial('a write through a mapping that leaves no trace during a rest reaches the next job', async (t) => {
+  await declare('mapped');
+  const program = `import mmap, os, time
+pages = mmap.mmap(os.open('home/mapped/f', os.O_RDWR), 0)
+for text in [b'old', b'new']:
+    pages[:3] = text
+    open('home/wrote-' + text.decode(), 'w')
+    while text == b'old' and not os.path.exists('home/resting'): time.sleep(0.05)`;
+  const writer = rig.sh(`mkdir home/mapped; echo ... >home/mapped/f; python3 -c "${program}"`);
+  await rig.sh('until [ -e home/wrote-old ]; do sleep 0.05; done; sleep 3');
+  t.is(await opensOf('mapped/f'), 0);
+  await rig.asRoot(`./homefs rest ${port}; touch home/resting`);
+  t.is(await writer, '');
+  await rig.asRoot(`./homefs wake ${port}`);
+  t.is(await rig.sh(`${BARRIER}; cat host/mapped/f`), 'new\n');
+});
+
 test.serial('installed software outlasts a rest, and a change during it reaches the next job', async (t) => {
   await declare('rested');
   await rig.sh('cd home; mkdir rested; head -c 1M /dev/urandom >rested/same; echo old >rested/f; sleep 3');
@@ -96,5 +113,6 @@ test.serial('installed software outlasts a rest, and a change during it reaches 
   link.bytesFromHome = 0;
   t.is(await rig.sh(`${BARRIER}; cmp {host,home}/rested/same; cat host/rested/f`), 'new\n');
   t.true(link.bytesFromHome < 100_000, `${link.bytesFromHome} bytes`);
+  t.is(await opensOf('rested/{same,f}'), 0, 'the opens stay on the host again');
   t.is(rig.log, '');
 });

@@ -26,6 +26,7 @@
  *   quiet      -- home_change, own_event or watch_lost -----------------------> hashed
  *   any        -- write, allocated, truncate or emptied ----------------------> unprovable
  *   any        -- invalidated WITH_CONTENTS ----------------------------------> none
+ * Installed contents need a proof from watch_lost until they are proved or gone, and get no RIGHT_SYSTEM meanwhile.
  * A listing, or a file with too many reads, has no hashes. It is unprovable unless it is quiet.
  *
  * Rights (`rights`). With them the client answers access(2), and opens system files, without asking the server.
@@ -54,6 +55,8 @@ struct cached_contents {
 	uint64_t quiet_stamp;
 	/* The host has contents that the extents do not describe. */
 	uint8_t is_unprovable;
+	/* An installed file may have changed unnoticed, so its opens go home until the hashes have been compared. */
+	uint8_t needs_proof;
 	unsigned comparisons, pending_reads;
 };
 

@@ -148,6 +148,8 @@ int proofs_check(struct node *node, uint64_t stamp, const struct ticket *ticket,
 	if (fd < 0 || (cached->pending_reads == 0 && cached->bytes <= INLINE_BYTES && !can_become_quiet(node))) {
 		if (fd < 0 || !extents_match(fd, cached->extents, cached->count))
 			drop_contents(node);
+		else
+			cache_on_proved(node, 0);
 		close(fd);
 		return length;
 	}

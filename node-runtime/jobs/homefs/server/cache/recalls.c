@@ -11,24 +11,33 @@
 
 static unsigned recalled_count;
 
+static void send_recall(struct node *node, uint8_t flags)
+{
+	struct frame frame = { .type = FRAME_RECALL, .volume = node->volume, .flags = flags, .node = node->slot };
+	cache_on_recalled(node);
+	frame.rights = cache_rights(node);
+	wire_send(frame, NULL, 0, NULL, 0);
+}
+
+void recalls_withdraw(struct node *node)
+{
+	send_recall(node, FLAG_ANSWERED);
+}
+
 /* Closes the node's descriptor. If the host may have opened the node by itself, that waits for its FRAME_UNUSED. */
 static void close_or_recall(struct node *node, int is_resting)
 {
 	if (!node->cache->host_may_open)
 		return node_close(node);
-	struct frame frame = { .type = FRAME_RECALL, .volume = node->volume, .node = node->slot };
-	cache_on_recalled(node);
-	frame.rights = cache_rights(node);
 	/* A resting server has no jobs. A busy one needs its other descriptors for handles. */
 	if (is_resting || recalled_count >= max_descriptors / 4) {
-		frame.flags = FLAG_ANSWERED;
-		node_close(node);
-	} else {
-		node->is_recalled = 1;
-		recalled_count++;
-		node_touch(node);
+		recalls_withdraw(node);
+		return node_close(node);
 	}
-	wire_send(frame, NULL, 0, NULL, 0);
+	send_recall(node, 0);
+	node->is_recalled = 1;
+	recalled_count++;
+	node_touch(node);
 }
 
 void recalls_finish(struct node *node)

@@ -10,4 +10,7 @@ void recalls_trim(int is_resting);
 /* Handles a FRAME_UNUSED. This may free the node. */
 void recalls_finish(struct node *node);
 
+/* Makes the next open of the node come home. The server does not wait for the end of earlier ones. */
+void recalls_withdraw(struct node *node);
+
 #endif

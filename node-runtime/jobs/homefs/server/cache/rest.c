@@ -20,8 +20,11 @@ int rest_begin(void)
 	is_resting = 1;
 	changes_read(NULL);
 	block_replies_rest();
-	for (struct node *node = nodes_after(0); node != NULL; node = nodes_after(node->slot))
+	for (struct node *node = nodes_after(0); node != NULL; node = nodes_after(node->slot)) {
 		cache_on_watch_lost(node);
+		if (node->cache->contents.needs_proof)
+			recalls_withdraw(node);
+	}
 	/* An open descriptor would keep a deleted file on the disk. */
 	nodes_close_all();
 	watches_stop();
