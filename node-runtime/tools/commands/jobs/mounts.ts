@@ -16,11 +16,9 @@ export const mountsVerb = defineVerb({
   details: `\
 A job gets a FUSE, network or automounted file system only if it holds your home directory, the job's working directory
 or a directory in your list. Its hosts can then use that file system as you.
-
 A host asks this PC at each open of one of your files, but not in a directory of installed software, such as a conda
 environment. A change there reaches the next job, and a running job at the latest when it takes a lock. Do not declare
 a directory that holds results.
-
 A change applies from your next job, and a head keeps both lists over reboots. Without a directory, the command prints them.`,
   examples: [
     'plumpos mounts --add /net/data ~/server',
