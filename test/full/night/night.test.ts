@@ -62,14 +62,22 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   },
 };
 
+/** Waiting jobs use no CPU, so all of them may have started at home while it was offline. One is then sent to a node. */
+async function busyNodes(): Promise<string[]> {
+  const running = (await sh('plumpos ps')).split('\n').filter((line) => line.includes('running'));
+  const nodes = [...new Set(running.flatMap((line) => /\bn[1-3]\b/.exec(line)?.[0] ?? []))].toSorted();
+  const pid = /\d+/.exec(running[0] ?? '')?.[0];
+  if (nodes.length === 0 && pid !== undefined) await sh.try(`plumpos migrate ${pid} n1`);
+  return nodes;
+}
+
 async function causeFaults(fuzz: Fuzz, log: (text: string) => void): Promise<void> {
   const left = Object.entries(FAULTS);
   for (let phase = 0; left.length > 0; phase++) {
     const [name, fault] = left.splice(fuzz.below(left.length), 1)[0]!;
     await sh.until('plumpos nodes | grep -c alive', '5');
     await sh.until(`[ $(find disk/out -name stdout | wc -l) -ge ${90 * phase - 1} ] && echo reached`, 'reached');
-    const busy = async () => (await sh(`plumpos ps | grep running | grep -ow 'n[1-3]' | sort -u`)).split('\n');
-    const hosts = await lab.until(busy, ([first]) => first !== '');
+    const hosts = await lab.until(busyNodes, (names) => names.length > 0);
     const victim = hosts[fuzz.below(hosts.length)]!;
     log(`seed ${fuzz.seed}: ${name} (${victim})`);
     await fault(victim, () => sh(`touch allowed.${phase}`));
