@@ -8,12 +8,11 @@
 #define _GNU_SOURCE
 #include "block-reads.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
 
 #include "../../process.h"
+#include "../../thread-queue.h"
 #include "../../wire.h"
 #include "../page-tracking.h"
 #include "asking.h"
@@ -34,18 +33,15 @@ struct block_read {
 	char data[];
 };
 
-static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
-static pthread_cond_t has_work = PTHREAD_COND_INITIALIZER;
-static struct list waiting, finished;
+static struct thread_queue queue = THREAD_QUEUE_INITIALIZER;
 static unsigned thread_count, waiting_count;
 static size_t waiting_bytes;
-static int finished_event = -1;
 
 int block_reads_start(void)
 {
 	if (blocks_start())
-		finished_event = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-	return finished_event;
+		thread_queue_open(&queue);
+	return queue.event;
 }
 
 /* The store is opened and offered only once, because home keeps its record of the slots over a rest. */
@@ -65,7 +61,7 @@ static void offer_store(int gives)
 void block_reads_set_role(const struct frame *frame, const void *payload)
 {
 	struct block_role role = { 0 };
-	if (finished_event < 0)
+	if (queue.event < 0)
 		return;
 	if (frame->type == FRAME_WAKE && frame->length == sizeof role) {
 		memcpy(&role, payload, sizeof role);
@@ -74,20 +70,15 @@ void block_reads_set_role(const struct frame *frame, const void *payload)
 	store_reset(&role);
 }
 
+static void ask_for_held_part(struct list *link)
+{
+	struct block_read *read = LIST_ITEM(link, struct block_read, link);
+	read->result = ask_holder(&read->note, read->data + read->note.held_start);
+}
+
 static void *run_fetcher(void *unused)
 {
-	pthread_mutex_lock(&mutex);
-	for (;;) {
-		while (list_is_empty(&waiting))
-			pthread_cond_wait(&has_work, &mutex);
-		struct block_read *read = LIST_ITEM(waiting.previous, struct block_read, link);
-		list_remove(&read->link);
-		pthread_mutex_unlock(&mutex);
-		read->result = ask_holder(&read->note, read->data + read->note.held_start);
-		pthread_mutex_lock(&mutex);
-		list_add(&finished, &read->link);
-		eventfd_write(finished_event, 1);
-	}
+	thread_queue_serve(&queue, ask_for_held_part);
 	return unused;
 }
 
@@ -104,10 +95,7 @@ static void fetch(struct block_read *read)
 		thread_count++;
 		start_thread(run_fetcher);
 	}
-	pthread_mutex_lock(&mutex);
-	list_add(&waiting, &read->link);
-	pthread_cond_signal(&has_work);
-	pthread_mutex_unlock(&mutex);
+	thread_queue_add(&queue, &read->link);
 }
 
 static void answer(struct block_read *read)
@@ -120,7 +108,7 @@ static void answer(struct block_read *read)
 /* Home must not make this host connect to any other service. */
 static int is_valid(const struct frame *frame, const struct block_note *note)
 {
-	if (finished_event < 0 || frame->length < sizeof *note || note->unique == 0 || note->place.length > MAX_DATA)
+	if (queue.event < 0 || frame->length < sizeof *note || note->unique == 0 || note->place.length > MAX_DATA)
 		return 0;
 	uint32_t length = note->place.length, held = note->ticket.place.length;
 	if (held > length || note->held_start > length - held || frame->length - sizeof *note != length - held)
@@ -163,28 +151,17 @@ static void ask_home(struct block_read *read, request_sender *send)
 	send(read->volume, &request.head);
 }
 
-static struct block_read *take_finished(void)
-{
-	pthread_mutex_lock(&mutex);
-	struct block_read *read =
-		list_is_empty(&finished) ? NULL : LIST_ITEM(finished.previous, struct block_read, link);
-	if (read != NULL)
-		list_remove(&read->link);
-	pthread_mutex_unlock(&mutex);
-	return read;
-}
-
 void block_reads_collect(request_sender *send)
 {
-	eventfd_t count;
-	eventfd_read(finished_event, &count);
-	for (struct block_read *read; (read = take_finished()) != NULL; free(read)) {
+	for (struct list *link; (link = thread_queue_take(&queue)) != NULL;) {
+		struct block_read *read = LIST_ITEM(link, struct block_read, link);
 		waiting_count--;
 		waiting_bytes -= bytes_of(read);
 		if (read->result == ASK_FOUND)
 			answer(read);
 		else
 			ask_home(read, send);
+		free(read);
 	}
 }
 
