@@ -2,7 +2,8 @@
 import { statSync } from 'node:fs';
 import path from 'node:path';
 import type { Clock } from '../../common/base/clock.ts';
-import { emptyMounts, isWithin, parentOf, passableMounts } from '../job/core/home-mounts.ts';
+import { isWithin } from '../../common/base/is-within.ts';
+import { emptyMounts, parentOf, passableMounts } from '../job/core/home-mounts.ts';
 import type { UnfollowedMount } from '../../common/model/job/guest-ops.ts';
 import type { HomeMount, JobUser } from '../../common/model/job/job-spec.ts';
 import { checkFileAccess } from '../../system/linux/files/access-check.ts';

@@ -1,6 +1,7 @@
 // Finds home's bind mounts that a host can make from the volume of another mount. Each volume has its own device
 // number on the host, so with two volumes `cp` would not recognise one file, and would empty it.
-import { isWithin, type SeenMount } from '../../job/core/home-mounts.ts';
+import { isWithin } from '../../../common/base/is-within.ts';
+import { type SeenMount } from '../../job/core/home-mounts.ts';
 import type { HomeMount } from '../../../common/model/job/job-spec.ts';
 
 /** A line of mountinfo, with its device and the directory of the file system that it shows. */

@@ -1,6 +1,6 @@
 // Translates the directories of installed software to the volumes of a file server.
+import { isWithin } from '../../../common/base/is-within.ts';
 import type { FileAccess } from '../../../common/model/job/job-spec.ts';
-import { isWithin } from '../../job/core/home-mounts.ts';
 import { below } from './bind-mounts.ts';
 
 /** Returns the arguments of `homefs declare`. A declaration does not reach into the mounts below its directory. */

@@ -2,6 +2,7 @@
 // See "Locked temporary files" in docs/internals/checkpoints.md.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
+import { isWithin } from '../../../common/base/is-within.ts';
 import type { DumpRecord } from '../../../common/model/job/guest.ts';
 import type { JobSpec } from '../../../common/model/job/job-spec.ts';
 import { linkOf } from '../../../common/model/job/mapping.ts';
@@ -9,7 +10,7 @@ import { isProcessFile } from '../../../common/guesses/process-files.ts';
 import { Guest } from '../guest.ts';
 import { checkFileAccess } from '../../../system/linux/files/access-check.ts';
 import { fileNames, ghostImage, withGhost, withNames } from '../../../system/criu/wire/ghost-names.ts';
-import { isWithin, mountOf } from '../../job/core/home-mounts.ts';
+import { mountOf } from '../../job/core/home-mounts.ts';
 import { placeInClient } from '../core/job-mounts.ts';
 import { readMappings } from '../../../system/linux/process/mappings.ts';
 import { tasksOf } from '../tasks/guest-tasks.ts';

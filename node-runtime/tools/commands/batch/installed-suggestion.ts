@@ -2,6 +2,7 @@
 import { existsSync, lstatSync, readdirSync, realpathSync } from 'node:fs';
 import path from 'node:path';
 import { textOf } from '../../../common/base/byte-text.ts';
+import { isWithin } from '../../../common/base/is-within.ts';
 import { installationOf, isInterpreterCache } from '../../../common/guesses/installations.ts';
 import type { FileTraffic } from '../../../common/model/job/file-traffic.ts';
 import { installedRefusal } from '../jobs/installed-refusal.ts';
@@ -41,9 +42,7 @@ export function installedSuggestion(traffic: FileTraffic, batch: BatchFacts): st
 
 function mayHoldResults(directory: string, { ownPaths, begunMs }: BatchFacts): boolean {
   try {
-    return (
-      ownPaths.some((own) => `${realpathSync(own)}/`.startsWith(`${directory}/`)) || hasNewFile(directory, begunMs)
-    );
+    return ownPaths.some((own) => isWithin(realpathSync(own), directory)) || hasNewFile(directory, begunMs);
   } catch {
     return true;
   }

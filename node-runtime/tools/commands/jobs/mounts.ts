@@ -2,6 +2,7 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { EXIT, PlumpError } from '../../../common/base/errors.ts';
+import { isWithin } from '../../../common/base/is-within.ts';
 import { defineVerb } from '../../../common/cli/verb.ts';
 import { type AgentClient, agentClient } from '../../client/agent-client.ts';
 import { SYSTEM_DIRECTORIES } from '../../../common/model/mfs.ts';
@@ -85,7 +86,7 @@ function resolved(name: string): string {
 function servable(name: string): string {
   if (!existsSync(name) || !statSync(name).isDirectory()) throw refuse(`${name} is not a directory`);
   const directory = realpathSync(name);
-  const top = SYSTEM_DIRECTORIES.find((system) => `${directory}/`.startsWith(`${system}/`));
+  const top = SYSTEM_DIRECTORIES.find((system) => isWithin(directory, system));
   if (top !== undefined) throw refuse(`${name} is in ${top}, which no job gets from its home`);
   return directory;
 }
