@@ -38,6 +38,7 @@ export const OWNERS: Readonly<Record<string, readonly [string] | readonly [strin
   'node-runtime/common/guesses/r-scripts': ['auto-groups'],
   'node-runtime/common/model/': ['moves', 'upgrade'],
   'node-runtime/common/model/cpu/cpu-': ['cpus', 'cpu-levels'],
+  'node-runtime/common/model/member/memory-reserve': ['i586-ram', 'memory'],
   'node-runtime/common/terminal/': ['console'],
   'node-runtime/jobs/home-services/': ['at-home', 'homes'],
   'node-runtime/jobs/home-services/linux/user-links': ['inner-jobs'],

@@ -183,6 +183,7 @@ const VIRTUAL_PARTS: readonly Part[] = [
     part('new-kernel', 'cluster', "nodes with the kernel of Debian's backports"),
   ),
   needing('32-bit CPUs', part('i586', 'cluster', 'a Pentium and a Pentium III work in a 64-bit cluster')),
+  needing('its own RAM', part('i586-ram', 'cluster', 'a 64-bit and a 32-bit node with the minimum RAM run jobs')),
   needing(
     '32-bit CPUs and ISA cards',
     part('i586-boot', 'boot', 'the 32-bit image with little RAM, ISA cards, USB and pxelinux'),

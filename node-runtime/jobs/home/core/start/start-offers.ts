@@ -13,8 +13,8 @@ import type { CpuSlot } from '../home-deps.ts';
 import type { Uses } from '../home-parts.ts';
 import { bestCandidates, type Candidate, coresObstacles, placementObstacles } from './placement.ts';
 
-/** The memory that is reserved for a job without `--mem`, and the minimum otherwise. */
-const DEFAULT_MEMORY_BYTES = 16 * 2 ** 20;
+/** What a job without `--mem` reserves, and the minimum otherwise. A node with the minimum RAM offers about 15 MB. */
+const DEFAULT_MEMORY_BYTES = 8 * 2 ** 20;
 /** How a start waits for a requested member that is slow rather than dead. */
 export const SLOW_MEMBER_POLL = { intervalMs: 500, timeoutMs: 30_000 } as const;
 

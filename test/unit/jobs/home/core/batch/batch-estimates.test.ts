@@ -54,7 +54,7 @@ test('a job that already waits learns the peak of one that ends, and other batch
   t.deepEqual(suited(need), ['home', 'n1', 'n2']);
   await runWithPeak(room, 400);
   t.deepEqual([need.memoryBytes, suited(need)], [400 * MB, ['n2']]);
-  t.deepEqual([other.memoryBytes, suited(other)], [16 * MB, ['home', 'n1', 'n2']]);
+  t.deepEqual([other.memoryBytes, suited(other)], [8 * MB, ['home', 'n1', 'n2']]);
 });
 
 test('a running job that gets one CPU for its four threads counts as four, also on the next host', async (t) => {
@@ -86,7 +86,7 @@ test('an estimate beyond every member falls back to the largest, and is dropped 
   const need = await queue();
   t.deepEqual([need.memoryBytes < 1024 * MB, suited(need)], [true, ['n2']]);
   await room.clock.passGently(70_000);
-  t.deepEqual([need.memoryBytes, suited(need)], [16 * MB, ['home', 'n1', 'n2']]);
+  t.deepEqual([need.memoryBytes, suited(need)], [8 * MB, ['home', 'n1', 'n2']]);
 });
 
 test('the estimate outlasts the agent, and steers a job that starts without a slot', async (t) => {
