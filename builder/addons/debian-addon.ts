@@ -84,7 +84,7 @@ async function fetchPackages(names: readonly string[], { apt, suite }: AddonTarg
     const [, name] = /has no package '(.*)'/.exec(error instanceof PlumpError ? error.message : '') ?? [];
     if (name === undefined) throw error;
     throw new PlumpError('PLUMP_PACKAGE', `Debian ${suite} (main) has no package '${name}'`, {
-      hint: `'apt-cache search ${name}' finds similar names`,
+      hint: `'apt-cache search ${name}' or https://packages.debian.org/${name} finds similar names`,
     });
   });
   const paths = await apt.fetch(closure);

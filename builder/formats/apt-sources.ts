@@ -42,8 +42,11 @@ export function parseDeb822(text: string): AptSource[] {
   });
 }
 
-/** Parses `Name: value` lines. An indented line continues the previous value, and `#` starts a comment. */
-function parseStanza(stanza: string): Record<string, string> {
+/**
+ * Parses `Name: value` lines. An indented line continues the previous value, and `#` starts a comment.
+ * Names are spelled as in `Valid-Until` and `Sha256`.
+ */
+export function parseStanza(stanza: string): Record<string, string> {
   const fields: Record<string, string> = {};
   let last: string | undefined;
   for (const line of stanza.split('\n')) {

@@ -26,6 +26,8 @@ export const TOOL_SETS = {
     'libzstd-dev',
     'libsodium-dev',
   ],
+  /** For a machine without apt and dpkg: those two, and the programs that they run. */
+  apt: ['apt', 'dpkg', 'gpgv', 'tar', 'mawk', 'diffutils'],
   /** The tools that compile the 32-bit image from source. cross-tools.ts makes them run without being installed. */
   cross: [
     'gcc-12-i686-linux-gnu',

@@ -9,6 +9,7 @@ import { lock } from '../cache/lock.ts';
 import { touch } from '../cache/touch.ts';
 import type { DebReference } from '../formats/print-uris.ts';
 import type { AptRoot } from './apt/apt-root.ts';
+import { withCurrentPackages } from './apt/moving-archive.ts';
 import { run, toolEnvironment } from './exec.ts';
 import { TOOL_SETS, type ToolSet } from './tool-sets.ts';
 import { unpackDebs } from './apt/unpack-deb.ts';
@@ -89,6 +90,10 @@ export async function toolTree(cache: string, apt: AptRoot, set: ToolSet, signal
   const trees = path.join(cache, 'trees');
   await mkdir(trees, { recursive: true });
   await using _lock = await lock(path.join(trees, `${set}.lock`), { signal, notice: (text) => apt.notice(text) });
+  return await withCurrentPackages(() => unpackSet(trees, apt, set));
+}
+
+async function unpackSet(trees: string, apt: AptRoot, set: ToolSet): Promise<Tools> {
   const definition = TOOL_SETS[set];
   const packages = 'exact' in definition ? await apt.exact(definition.exact) : await apt.closure(definition);
   const identity = hash('sha256', ['links', 'copyright', ...packages.map((deb) => deb.hash)].join('\n')).slice(0, 16);

@@ -3,6 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type CpioEntry, writeCpio } from '../formats/cpio.ts';
+import { withCurrentPackages } from '../host/apt/moving-archive.ts';
 import { run } from '../host/exec.ts';
 import { compileNative } from '../steps/programs/compile-native.ts';
 import { findBusybox } from '../steps/find-busybox.ts';
@@ -23,7 +24,7 @@ export interface LabInitrdParts {
 
 /** Returns a cpio archive of busybox, lab-agent, the modules and the caller's programs, which must include `init`. */
 export async function labInitrd(supplies: LabSupplies, parts: LabInitrdParts): Promise<Buffer> {
-  const programs = { ...(await labPrograms(supplies)), ...parts.programs };
+  const programs = { ...(await withCurrentPackages(() => labPrograms(supplies))), ...parts.programs };
   const files = Object.entries(programs).map(
     async ([name, source]): Promise<CpioEntry> => ({
       path: name,

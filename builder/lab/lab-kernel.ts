@@ -5,6 +5,7 @@ import { copyFile, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { PlumpError } from '#runtime/common/base/errors.ts';
 import { moduleClosure, type ModuleIndex, readModuleIndex } from '../formats/modules-files.ts';
+import { withCurrentPackages } from '../host/apt/moving-archive.ts';
 import { readText } from '../host/depmod.ts';
 import { chooseModules } from '../plan/module-choice.ts';
 import { chosenModules, type ModuleFile } from '../steps/kernel/pack-modules.ts';
@@ -47,7 +48,11 @@ const PATTERNS = [
 const NEVER = ['kernel/fs/ocfs2/', 'kernel/fs/xfs/', 'kernel/fs/gfs2/', 'kernel/net/mac80211/'];
 
 /** The stock kernel of the suite, from the cache or fetched. */
-export async function labKernel(supplies: LabSupplies): Promise<LabKernel> {
+export function labKernel(supplies: LabSupplies): Promise<LabKernel> {
+  return withCurrentPackages(() => unpackLabKernel(supplies));
+}
+
+async function unpackLabKernel(supplies: LabSupplies): Promise<LabKernel> {
   const deb = (await resolveOnce(supplies, ['linux-image-amd64'])).find((candidate) =>
     /^linux-image-\d/.test(candidate.name),
   );

@@ -2,6 +2,7 @@
 import { globSync, realpathSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
+import { withCurrentPackages } from '../host/apt/moving-archive.ts';
 import type { StepReport } from '../progress/build-progress.ts';
 import { type BuildContext, made } from './build-context.ts';
 import { firmwareDirectory, openFirmwareApt } from './kernel/collect-firmware.ts';
@@ -17,9 +18,8 @@ const WIFI_DIRECTORY = 'usr/lib/plumpos/wifi';
 export async function addRealtekFirmware(context: BuildContext, report: StepReport): Promise<void> {
   try {
     const apt = await openFirmwareApt(context, ['non-free-firmware'], report);
-    const [pkg] = (await unpackPackages(context.cacheFolder, apt, await apt.exact(['firmware-realtek']))) as [
-      UnpackedPackage,
-    ];
+    const unpack = async () => unpackPackages(context.cacheFolder, apt, await apt.exact(['firmware-realtek']));
+    const [pkg] = (await withCurrentPackages(unpack)) as [UnpackedPackage];
     const add = (file: string, source: string) =>
       made(context, 'tree').add(file, { kind: 'file', mode: 0o644, source: realpathSync(source), owner: pkg.name });
     const cwd = firmwareDirectory(pkg);

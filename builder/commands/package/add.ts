@@ -13,6 +13,7 @@ import { missingInterpreters } from '../../addons/missing-interpreters.ts';
 import { cacheFolder } from '../../cache/cache-folder.ts';
 import { StepCache } from '../../cache/step-cache.ts';
 import { printable } from '../../formats/printable.ts';
+import { withCurrentPackages } from '../../host/apt/moving-archive.ts';
 import type { Tools } from '../../host/tool-tree.ts';
 import { BUILD_OPTIONS, type BuildOptions } from '../../plan/build-options.ts';
 import { makeBasePlan } from '../../plan/build-plan.ts';
@@ -61,8 +62,10 @@ replaces it with the current versions. It is for the 64-bit image only.`,
     await using work = await mkdtempDisposable(path.join(cacheFolder(io.env), '.build-package-'));
     const { suite, mirror, keyring } = values;
     const tarball = path.join(work.path, 'addon.tar.zst');
-    const target = await openTarget({ suite, mirror, keyring }, work.path, io);
-    const addon = await makeDebianAddon(request, target, tarball);
+    const { target, addon } = await withCurrentPackages(async () => {
+      const opened = await openTarget({ suite, mirror, keyring }, work.path, io);
+      return { target: opened, addon: await makeDebianAddon(request, opened, tarball) };
+    });
     io.signal.throwIfAborted();
     await using _lock = await lockList(directory, io);
     const file = await installAddon(directory, tarball, addon.record);

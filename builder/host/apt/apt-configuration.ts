@@ -1,19 +1,14 @@
 // Writes the configuration of a private apt root.
-import { writeFile } from 'node:fs/promises';
+import { rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { type AptSource, type ArchiveKind, formatDeb822 } from '../../formats/apt-sources.ts';
 
-/** Writes apt.conf, the sources and an empty package database into the directory of an apt root. */
-export async function writeAptConfiguration(
-  directory: string,
-  sources: readonly AptSource[],
-  kind: ArchiveKind,
-  foreign?: string,
-): Promise<void> {
+/** The sources that the package lists of an apt root were fetched from. */
+export const SOURCES_FILE = 'etc/plumpos.sources';
+
+/** Writes apt.conf and an empty package database into the directory of an apt root. */
+export async function writeAptConfiguration(directory: string, foreign?: string): Promise<void> {
   const quotedPath = (part: string) => JSON.stringify(path.join(directory, part));
   await writeFile(path.join(directory, 'status'), '');
-  const stanzas = sources.map((source) => formatDeb822(source, kind));
-  await writeFile(path.join(directory, 'etc/plumpos.sources'), stanzas.join('\n'));
   // Disable the host's hooks, which would act on the host. Its other settings (proxies, certificates) are inherited.
   const lines = [
     '#clear APT::Update::Pre-Invoke;',
@@ -26,7 +21,7 @@ export async function writeAptConfiguration(
     `Dir::State::lists ${quotedPath('lists')};`,
     `Dir::Cache ${quotedPath('')};`,
     `Dir::Cache::archives ${quotedPath('archives')};`,
-    `Dir::Etc::sourcelist ${quotedPath('etc/plumpos.sources')};`,
+    `Dir::Etc::sourcelist ${quotedPath(SOURCES_FILE)};`,
     'Dir::Etc::sourceparts "-";',
     'Dir::Etc::preferences "-";',
     'Dir::Etc::preferencesparts "-";',
@@ -40,5 +35,8 @@ export async function writeAptConfiguration(
     'Acquire::Retries "3";',
     'Debug::NoLocking "true";',
   ];
-  await writeFile(path.join(directory, 'etc/apt.conf'), `${lines.join('\n')}\n`);
+  // Another process may be reading the file.
+  const file = path.join(directory, 'etc/apt.conf');
+  await writeFile(`${file}.new`, `${lines.join('\n')}\n`);
+  await rename(`${file}.new`, file);
 }

@@ -1,7 +1,6 @@
 // Interprets the failures of apt-get.
 import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
 import type { AptSource } from '../../formats/apt-sources.ts';
-import { keyringSteps } from './debian-keyring.ts';
 
 const MAX_ERROR_LINES = 3;
 /** The wording of gpgv, and of sqv, which apt 3 uses. apt prints it as a warning, before an error without the cause. */
@@ -31,17 +30,16 @@ export function aptError(command: string, cause: unknown): PlumpError {
 }
 
 function hintFor({ stdout, stderr }: Output): string {
-  if (MISSING_KEY.test(stderr) && stderr.includes('is not signed')) {
-    const steps = [
-      ...keyringSteps(),
-      'For an archive with a key of its own, set PLUMPOS_KEYRING to a file with that key.',
-    ];
-    return ['apt lacks the key with which the archive is signed.', ...steps].join('\n  ');
-  }
+  if (MISSING_KEY.test(stderr) && stderr.includes('is not signed'))
+    return "the archive is not signed with Debian's keys; if it has a key of its own, set PLUMPOS_KEYRING to a file with it";
+  if (/Release file for \S+ is (expired|not valid yet)/.test(stderr))
+    return "check this machine's clock; for an older state of the archive, name a dated snapshot (docs/builder.md)";
+  if (/Hash Sum mismatch|has unexpected size|BADSIG|signatures were invalid|is not signed/.test(stderr))
+    return 'the archive does not match its signed index; try again later, or use another mirror';
   // apt prints this error for an unreachable archive too. Only its standard output shows the server's response.
   if (stderr.includes('does not have a Release file') && NOT_FOUND.test(stdout))
     return "check the suite's name and the archive's address, which is that of the directory that contains dists/";
-  return "check the network connection, and that 'apt-get update' can reach its archive";
+  return 'check the network connection, or name another archive with --mirror URL or PLUMPOS_MIRROR';
 }
 
 /** Returns apt's error lines, without the details that follow them (such as the hashes of a mismatch). */
@@ -49,11 +47,13 @@ export function aptErrorLines(error: unknown): string[] {
   return outputOf(error).stderr.match(/^E: .*/gm) ?? [];
 }
 
-/** Whether `apt-get update` failed only for optional sources. It has then fetched the lists of all others. */
-export function onlyOptionalFailed(error: unknown, sources: readonly AptSource[]): boolean {
-  const suites = sources.flatMap((source) => (source.optional ? source.suites : []));
+/** Returns the sources for which `apt-get update` has failed, if all of them are optional, and otherwise none. */
+export function failedOptionalSources(error: unknown, sources: readonly AptSource[]): AptSource[] {
   const lines = aptErrorLines(error).filter((line) => !line.startsWith('E: Some index files failed'));
-  return lines.length > 0 && lines.every((line) => suites.some((suite) => line.includes(suite)));
+  const names = (line: string, { suites, optional }: AptSource) =>
+    optional === true && suites.some((suite) => line.includes(suite));
+  const isHarmless = lines.every((line) => sources.some((source) => names(line, source)));
+  return isHarmless ? sources.filter((source) => lines.some((line) => names(line, source))) : [];
 }
 
 function outputOf(error: unknown): Output {

@@ -13,9 +13,12 @@ import {
   parseSourceUris,
   type SourceFile,
 } from '../../formats/print-uris.ts';
-import { writeAptConfiguration } from './apt-configuration.ts';
-import { aptError, aptErrorLines, missingPackageError, onlyOptionalFailed } from './apt-errors.ts';
+import { SOURCES_FILE, writeAptConfiguration } from './apt-configuration.ts';
+import { aptError, aptErrorLines, failedOptionalSources, missingPackageError } from './apt-errors.ts';
 import { run, toolEnvironment } from '../exec.ts';
+import { provideApt, updateFetchedApt } from './fetched-apt.ts';
+import { ReplacedPackageError } from './moving-archive.ts';
+import { slowSourceRemark, sourcesAt } from './snapshots.ts';
 import { verifyDeb } from './verify-deb.ts';
 
 export interface AptRootOptions {
@@ -34,6 +37,14 @@ export interface AptRootOptions {
 }
 
 const MAX_LIST_AGE_MS = 24 * 3600 * 1000;
+
+function requestFor({ name, architecture, version }: DebReference): string {
+  return `${name}:${architecture === 'all' ? 'amd64' : architecture}=${version}`;
+}
+
+function firstLine(error: unknown): string {
+  return messageOf(error).split('\n')[0] ?? '';
+}
 
 /** The proxy variables that the user's own apt-get would use. */
 function proxies(): Record<string, string> {
@@ -64,10 +75,15 @@ export class AptRoot {
     for (const part of ['lists/partial', 'archives/partial', 'etc'])
       await mkdir(path.join(root.#directory, part), { recursive: true });
     await mkdir(root.#debs, { recursive: true });
-    await using _lock = await lock(path.join(root.#directory, 'lock'), options);
-    await writeAptConfiguration(root.#directory, options.sources, options.kind ?? 'deb', options.foreign);
-    await root.#refresh();
+    await provideApt(options);
+    await root.#refresh(root.fresh);
+    await updateFetchedApt(root, options);
     return root;
+  }
+
+  /** Returns the same root with another receiver of its notices. */
+  withNotices(notice: (text: string) => void): AptRoot {
+    return new AptRoot({ ...this.#options, notice });
   }
 
   /** Whether packages must be unpacked again even if the cache has them. */
@@ -107,15 +123,16 @@ export class AptRoot {
   /**
    * Downloads the packages that are not in the cache yet. apt verifies their hashes.
    * @returns the paths of all packages, in the order given.
-   * @throws PlumpError PLUMP_FETCH
+   * @throws PlumpError PLUMP_FETCH, which is a ReplacedPackageError if the caller should resolve its packages again.
    */
   async fetch(wanted: readonly DebReference[]): Promise<string[]> {
     const missing: DebReference[] = [];
     for (const deb of wanted) if (!(await this.#has(deb))) missing.push(deb);
     if (missing.length > 0) {
       const megabytes = missing.reduce((sum, deb) => sum + deb.size, 0) / 1e6;
-      this.#options.notice(`fetching ${missing.length} Debian packages (${megabytes.toFixed(0)} MB)`);
-      await this.#download(missing);
+      const remark = slowSourceRemark(this.#options.sources);
+      this.#options.notice(`fetching ${missing.length} Debian packages (${megabytes.toFixed(0)} MB)${remark}`);
+      await this.#download(missing).catch((error: unknown) => this.#explainFailure(missing, error));
     }
     const files = wanted.map((deb) => this.#pathOf(deb));
     await touch(files);
@@ -165,16 +182,7 @@ export class AptRoot {
   async #download(missing: readonly DebReference[]): Promise<void> {
     const work = await mkdtemp(path.join(this.#debs, '.fetch-'));
     try {
-      await this.#apt(
-        [
-          'download',
-          '-qq',
-          ...missing.map(
-            (deb) => `${deb.name}:${deb.architecture === 'all' ? 'amd64' : deb.architecture}=${deb.version}`,
-          ),
-        ],
-        work,
-      );
+      await this.#apt(['download', '-qq', ...missing.map(requestFor)], work);
       const downloaded = new Set(await readdir(work));
       for (const deb of missing) {
         if (!downloaded.has(deb.file)) throw new PlumpError('PLUMP_FETCH', `apt-get did not download ${deb.file}`);
@@ -185,6 +193,19 @@ export class AptRoot {
     } finally {
       await rm(work, { recursive: true, force: true });
     }
+  }
+
+  /** Refreshes the package lists, to find out whether the archive has replaced one of the packages. */
+  async #explainFailure(missing: readonly DebReference[], error: unknown): Promise<never> {
+    if (!(error instanceof PlumpError) || error.code !== 'PLUMP_FETCH') throw error;
+    await this.#refresh(true);
+    // apt fails if it no longer knows one of the versions.
+    const listed = await this.#apt(['download', '--print-uris', '-qq', ...missing.map(requestFor)]).catch(() => '');
+    this.#options.signal?.throwIfAborted();
+    const hashes = new Set(parsePrintUris(listed).map((deb) => deb.hash));
+    if (missing.every((deb) => hashes.has(deb.hash))) throw error;
+    this.#options.notice('the Debian archive has replaced a package; starting again with its current packages');
+    throw new ReplacedPackageError(error);
   }
 
   /** apt takes about a second to resolve packages, so the result is cached for as long as the lists are unchanged. */
@@ -215,22 +236,39 @@ export class AptRoot {
     }
   }
 
-  /** Refreshes package lists that are older than a day. If that fails, the old lists are used. */
-  async #refresh(): Promise<void> {
+  /** Refreshes the package lists if they are older than a day. If that fails, the old lists are used. */
+  async #refresh(regardlessOfAge: boolean): Promise<void> {
+    await using _lock = await lock(path.join(this.#directory, 'lock'), this.#options);
+    await writeAptConfiguration(this.#directory, this.#options.foreign);
     const stamp = path.join(this.#directory, 'stamp');
     const stampStats = await stat(stamp).catch(() => undefined);
-    if (stampStats && !this.#options.fresh && Date.now() - stampStats.mtimeMs < MAX_LIST_AGE_MS) return;
-    this.#options.notice('fetching the Debian package lists');
+    if (stampStats && !regardlessOfAge && Date.now() - stampStats.mtimeMs < MAX_LIST_AGE_MS) return;
+    this.#options.notice(`fetching the Debian package lists${slowSourceRemark(this.#options.sources)}`);
     try {
-      await this.#apt(['update', '-q', '--error-on=any']).catch((error: unknown) => {
-        if (!onlyOptionalFailed(error, this.#options.sources)) throw error;
-      });
+      await this.#update(this.#options.sources);
     } catch (error) {
+      this.#options.signal?.throwIfAborted();
       if (!stampStats) throw error;
-      this.#options.notice('the package lists could not be refreshed; using the cached lists');
+      this.#options.notice(`the package lists could not be refreshed; using the cached lists (${firstLine(error)})`);
       return;
     }
     await writeFile(stamp, await this.#listsIdentity());
+  }
+
+  /** apt finds its lists by the URLs of the sources, so those change only when the new lists are there. */
+  async #update(sources: readonly AptSource[]): Promise<void> {
+    const next = path.join(this.#directory, 'etc/next.sources');
+    const stanzas = sourcesAt(sources, new Date()).map((source) => formatDeb822(source, this.#options.kind));
+    await writeFile(next, stanzas.join('\n'));
+    try {
+      await this.#apt(['update', '-q', '--error-on=any', '-o', `Dir::Etc::sourcelist=${next}`]);
+    } catch (error) {
+      const failed = failedOptionalSources(error, sources);
+      if (failed.length === 0) throw error;
+      // After such an error, apt does not report a package list that is missing or forged.
+      return await this.#update(sources.filter((source) => !failed.includes(source)));
+    }
+    await rename(next, path.join(this.#directory, SOURCES_FILE));
   }
 
   async #listsIdentity(): Promise<string> {

@@ -1,28 +1,20 @@
-// Finds the keys of Debian's archive on this machine, and tells a user who lacks them how to get them.
+// Chooses the keys that verify Debian's archive.
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 const KEYRINGS = ['gpg', 'pgp'].map((suffix) => `usr/share/keyrings/debian-archive-keyring.${suffix}`);
 /** A key's user ID names its release, as in "(12/bookworm)". Debian 12's keys also sign the next two releases. */
 const RECENT_KEY = /\((1[2-9]|[2-9]\d)\/[a-z]+\)/;
+/** The archive, security and release keys of Debian 12 and 13, exported from the package debian-archive-keyring. */
+const OWN_KEYS = path.join(import.meta.dirname, 'debian-archive-keys.asc');
 
-/** Returns the path of Debian's keyring, or undefined if the machine has none. */
-export function debianKeyring(root = '/'): string | undefined {
-  return KEYRINGS.map((file) => path.join(root, file)).find((file) => existsSync(file));
-}
-
-/** Returns the lines that say how to get Debian's keys, or none if the machine has recent ones. */
-export function keyringSteps(root = '/'): string[] {
-  const keyring = debianKeyring(root);
-  if (keyring !== undefined && RECENT_KEY.test(readFileSync(keyring, 'latin1'))) return [];
-  const download = 'download it from https://packages.debian.org/stable/debian-archive-keyring and run:';
-  const installDownload = '  sudo apt install ./debian-archive-keyring_*_all.deb';
-  if (keyring !== undefined)
-    return [`This machine's package debian-archive-keyring is too old, so ${download}`, installDownload];
-  return [
-    "Install the keys of Debian's archive:",
-    '  sudo apt install debian-archive-keyring',
-    `If that version is from before 2023, as in Ubuntu 22.04, ${download}`,
-    installDownload,
-  ];
+/**
+ * Returns the value of a source's Signed-By field: the path of the machine's keyring if that is recent, because Debian
+ * updates it, and otherwise the keys of this repository. Those are inline, because apt splits a path at its spaces.
+ */
+export function debianKeys(root = '/'): string {
+  const keyring = KEYRINGS.map((file) => path.join(root, file)).find((file) => existsSync(file));
+  if (keyring !== undefined && RECENT_KEY.test(readFileSync(keyring, 'latin1'))) return keyring;
+  const lines = readFileSync(OWN_KEYS, 'utf8').trim().split(/\r?\n/);
+  return lines.map((line) => `\n ${line || '.'}`).join('');
 }

@@ -1,11 +1,12 @@
-// Derives the apt sources of the image from the options and the host's apt configuration.
-import { existsSync, globSync, readFileSync } from 'node:fs';
+// Derives the apt sources of the image from the options and the host's apt configuration. It also runs on Node.js 18.
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { PlumpError } from '#runtime/common/base/errors.ts';
 import { type AptSource, parseDeb822, parseOneLine } from '../../formats/apt-sources.ts';
 import { printable } from '../../formats/printable.ts';
-import { debianKeyring, keyringSteps } from './debian-keyring.ts';
+import { debianKeys } from './debian-keyring.ts';
 import { likeliestDebian } from './debian-likelihood.ts';
+import { CURRENT_SNAPSHOT, expiryFields, securityBeside } from './snapshots.ts';
 
 /** Where the image's packages come from. Missing values are taken from the host's apt configuration. */
 export interface SourceOptions {
@@ -23,21 +24,17 @@ const SECURITY_PAGE = 'https://www.debian.org/security/';
 
 /**
  * Returns the Debian sources for a suite: the main archive with its updates, and the security archive if there is one.
- * Without a mirror they are the host's.
- * @throws PlumpError PLUMP_CONFIG if the host has no apt or no Debian archive.
+ * Without a mirror they are the host's, or else the current state of Debian's snapshot service.
+ * @throws PlumpError PLUMP_CONFIG for an invalid mirror.
  */
 export function debianSources({ suite, mirror, keyring }: SourceOptions, root = '/'): readonly AptSource[] {
-  if (!existsSync('/usr/bin/apt-get') || !existsSync('/usr/bin/dpkg-deb'))
-    throw new PlumpError('PLUMP_CONFIG', 'this machine has no apt-get and dpkg-deb', {
-      hint: "run the command in a Debian container; docs/image.md has the recipe under 'Other distributions'",
-    });
-  const hostKeyring = debianKeyring(root);
   const source = (uri: string, suites: readonly string[], fields: AptSource['fields'] = {}): AptSource => ({
     uri,
     suites,
     components: ['main'],
     fields: {
-      ...(hostKeyring !== undefined && { 'Signed-By': hostKeyring }),
+      'Signed-By': debianKeys(root),
+      ...expiryFields(uri),
       ...fields,
       ...(keyring !== undefined && { 'Signed-By': path.resolve(keyring) }),
     },
@@ -62,7 +59,8 @@ export function debianSources({ suite, mirror, keyring }: SourceOptions, root = 
     host.filter(({ suites }) => suites.some(isSecurity)),
     root,
   );
-  if (!archive) throw noArchiveError(keyring === undefined ? keyringSteps(root) : []);
+  if (!archive)
+    return debianSources({ suite, keyring, mirror: `${CURRENT_SNAPSHOT},${securityBeside(CURRENT_SNAPSHOT)}` }, root);
   const main = source(archive.uri, [suite, `${suite}-updates`], archive.fields);
   return security ? [main, source(security.uri, [`${suite}-security`], security.fields)] : [main];
 }
@@ -92,22 +90,7 @@ function parseMirror(mirror: string): { archive: string; security: string | unde
         hint: 'an example is http://mirror.example/debian,http://mirror.example/debian-security',
       },
     );
-  const beside = /\/debian\/?$/.test(archive) ? archive.replace(/\/?$/, '-security') : undefined;
-  return { archive, security: security ?? beside, isSecurityGiven: security !== undefined };
-}
-
-/** This is the first error on Ubuntu and Mint, so it lists every step that is missing. */
-function noArchiveError(keySteps: readonly string[]): PlumpError {
-  const steps = [
-    "PlumpOS is built from Debian's packages, also on other distributions.",
-    ...keySteps,
-    `Take a MIRROR from https://www.debian.org/mirror/list and the SECURITY archive from ${SECURITY_PAGE},`,
-    'and put their URLs into this line. Run it, add it to ~/.profile for later, and repeat your command:',
-    '  export PLUMPOS_MIRROR=MIRROR,SECURITY',
-  ];
-  return new PlumpError('PLUMP_CONFIG', 'the apt configuration of this machine names no Debian archive', {
-    hint: steps.join('\n  '),
-  });
+  return { archive, security: security ?? securityBeside(archive), isSecurityGiven: security !== undefined };
 }
 
 /** The warning for an image whose package lists include no security archive. */
@@ -137,13 +120,15 @@ function isSecurity(suite: string): boolean {
 }
 
 function readHost(root: string): AptSource[] {
-  const read = (pattern: string) =>
-    globSync(pattern, { cwd: root })
-      .toSorted()
-      .map((file) => readFileSync(`${root}/${file}`, 'utf8'));
+  const directory = path.join(root, 'etc/apt/sources.list.d');
+  const parts = existsSync(directory) ? readdirSync(directory).toSorted() : [];
+  const read = (file: string) => (existsSync(file) ? readFileSync(file, 'utf8') : '');
+  const readParts = (suffix: string) =>
+    parts
+      .filter((name) => name.endsWith(suffix) && !name.startsWith('.'))
+      .map((name) => read(path.join(directory, name)));
   return [
-    ...read('etc/apt/sources.list.d/*.sources').flatMap(parseDeb822),
-    ...read('etc/apt/sources.list').flatMap(parseOneLine),
-    ...read('etc/apt/sources.list.d/*.list').flatMap(parseOneLine),
+    ...readParts('.sources').flatMap(parseDeb822),
+    ...[read(path.join(root, 'etc/apt/sources.list')), ...readParts('.list')].flatMap(parseOneLine),
   ];
 }

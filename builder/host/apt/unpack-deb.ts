@@ -1,5 +1,5 @@
 // Unpacks Debian packages into the cache.
-import { existsSync, globSync, lstatSync, readlinkSync } from 'node:fs';
+import { existsSync, globSync, readdirSync, readlinkSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { touch } from '../../cache/touch.ts';
@@ -37,9 +37,9 @@ export async function unpackDebs(
 }
 
 async function makeLinksRelative(root: string): Promise<void> {
-  for (const name of globSync('**/*', { cwd: root })) {
-    const file = path.join(root, name);
-    if (!lstatSync(file).isSymbolicLink()) continue;
+  for (const entry of readdirSync(root, { recursive: true, withFileTypes: true })) {
+    if (!entry.isSymbolicLink()) continue;
+    const file = path.join(entry.parentPath, entry.name);
     const target = readlinkSync(file);
     if (!target.startsWith('/')) continue;
     await rm(file);

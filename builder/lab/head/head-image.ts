@@ -3,6 +3,7 @@
 import { readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { createReadStream } from 'node:fs';
 import path from 'node:path';
+import { withCurrentPackages } from '../../host/apt/moving-archive.ts';
 import { SQUASHFS_RECIPE, squashTar } from '../../host/squashfs.ts';
 import { hashFolder } from '../../cache/hash-files.ts';
 import { lock } from '../../cache/lock.ts';
@@ -39,6 +40,13 @@ export async function headImage(
 ): Promise<HeadImage> {
   // Labs that start together would each make the same image.
   await using _lock = await lock(path.join(supplies.cacheFolder, `head-${kind}.lock`), supplies);
+  const root = await withCurrentPackages(() => unconfigured(supplies, kind));
+  const scripts = await Promise.all(KINDS[kind].setup.map((name) => readFile(recipe(name), 'utf8')));
+  const config = await configured(supplies, kernel, root, scripts.join(''));
+  return { ...(await starter(supplies, kernel)), layers: [root, config, await modules(supplies, kernel)] };
+}
+
+async function unconfigured(supplies: LabSupplies, kind: HeadKind): Promise<string> {
   const packages = await resolveOnce(supplies, KINDS[kind].packages);
   const inputs = {
     packages: packages.map((deb) => deb.hash),
@@ -51,10 +59,7 @@ export async function headImage(
     const options = { compress: 'lz4', epoch: 0, signal: supplies.signal } as const;
     await squashTar(supplies.image, (tar) => writeDebian(tar, debs), path.join(out, 'root.squashfs'), options);
   });
-  const root = path.join(base.folder, 'root.squashfs');
-  const scripts = await Promise.all(KINDS[kind].setup.map((name) => readFile(recipe(name), 'utf8')));
-  const config = await configured(supplies, kernel, root, scripts.join(''));
-  return { ...(await starter(supplies, kernel)), layers: [root, config, await modules(supplies, kernel)] };
+  return path.join(base.folder, 'root.squashfs');
 }
 
 async function configured(supplies: LabSupplies, kernel: LabKernel, base: string, setup: string): Promise<string> {

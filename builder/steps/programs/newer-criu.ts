@@ -5,6 +5,7 @@ import { isAtLeast, NEWER_CRIU_DIRECTORY, NEWEST_NEEDED_CRIU } from '#runtime/co
 import type { AptSource } from '../../formats/apt-sources.ts';
 import { AptRoot, type AptRootOptions } from '../../host/apt/apt-root.ts';
 import { debianSources, type SourceOptions } from '../../host/apt/debian-sources.ts';
+import { withCurrentPackages } from '../../host/apt/moving-archive.ts';
 import type { RootTree } from '../../plan/root-tree.ts';
 import type { StepReport } from '../../progress/build-progress.ts';
 import { type BuildContext, made } from '../build-context.ts';
@@ -34,12 +35,9 @@ export async function fetchNewerCriu(
   report: Pick<StepReport, 'notice' | 'warn'>,
 ): Promise<HeadProgram | undefined> {
   if (isAtLeast(imageCriu, NEWEST_NEEDED_CRIU)) return undefined;
-  const open = (fresh: boolean) => AptRoot.open({ ...options, fresh, notice: (text) => report.notice(text) });
-  const unpackCriu = (apt: AptRoot) => unpackHeadProgram(options.cache, apt, 'criu', 'criu');
   try {
-    const apt = await open(options.fresh === true);
-    // Testing replaces packages daily, so cached package lists may name files that are gone.
-    const criu = await unpackCriu(apt).catch(async () => unpackCriu(await open(true)));
+    const apt = await AptRoot.open({ ...options, notice: (text) => report.notice(text) });
+    const criu = await withCurrentPackages(() => unpackHeadProgram(options.cache, apt, 'criu', 'criu'));
     const version = versionOf(criu);
     if (isAtLeast(version, FIRST_UNTESTED))
       report.notice(

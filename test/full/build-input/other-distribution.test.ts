@@ -1,7 +1,5 @@
 // Builds with the apt configuration of Ubuntu and Mint: their sources, and none of Debian's keys.
-import { copyFileSync } from 'node:fs';
 import test from 'ava';
-import { debianKeyring } from '#builder/host/apt/debian-keyring.ts';
 import { environmentSources } from '#builder/host/apt/debian-sources.ts';
 import { Workplace } from '../../helpers/builder/workplace.ts';
 
@@ -27,28 +25,15 @@ const sources = environmentSources(process.env, 'trixie');
 const archive = sources[0]?.uri ?? '';
 const security = sources.at(-1)?.uri ?? '';
 
-test.serial('on Ubuntu one message has all the steps, and the build works after them', async (t) => {
+test.serial("on Ubuntu a mirror is enough, without Debian's keyring", async (t) => {
   t.timeout(900_000);
   using place = new Workplace();
   for (const [name, text] of Object.entries(SOURCES)) place.write(`sources/${name}`, text);
   place.write('keyrings/ubuntu-archive-keyring.gpg', '');
-  const build = (profile = '') => place.runIn('m', `${AS_UBUNTU}\n${profile}\nexec "$@"`, 'build', '--out', 'image');
-  const installKeys = /^ +sudo apt install debian-archive-keyring$/m;
-
-  const first = await build();
-  t.is(first.status, 78, first.stderr);
-  t.regex(first.stderr, installKeys);
-  const [line = ''] = /export PLUMPOS_MIRROR=.*/.exec(first.stderr) ?? [];
-  const profile = line.replace('=MIRROR', `=${archive}`).replace('SECURITY', security);
-
-  const withoutKeys = await build(profile);
-  t.regex(withoutKeys.stderr, installKeys);
-  t.notRegex(withoutKeys.stderr, /network/);
-
-  copyFileSync(debianKeyring() ?? '', place.path('keyrings/debian-archive-keyring.gpg'));
-  const last = await build(profile);
-  t.is(last.status, 0, last.stderr);
-  t.notRegex(last.stderr, /warning/);
+  const args = ['build', '--out', 'image', '--mirror', `${archive},${security}`];
+  const { status, stderr } = await place.runIn('m', `${AS_UBUNTU}\nexec "$@"`, ...args);
+  t.is(status, 0, stderr);
+  t.notRegex(stderr, /warning/);
 });
 
 test.serial('a mirror without a security archive still builds, with a warning', async (t) => {

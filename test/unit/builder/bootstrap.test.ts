@@ -7,7 +7,7 @@ import test, { type ExecutionContext } from 'ava';
 
 const root = path.resolve(import.meta.dirname, '../../..');
 /** The programs of a fresh machine, which has no Node.js, npm or apt. */
-const PROGRAMS = ['sh', 'dirname', 'readlink', 'id', 'mkdir', 'touch', 'cat', 'chmod'];
+const PROGRAMS = ['sh', 'dirname', 'readlink', 'id', 'mkdir', 'touch', 'cat', 'chmod', 'mktemp', 'rm'];
 /** A fake pinned Node.js that prints its arguments. */
 const PINNED = `#!/bin/sh\n[ "$1" = --version ] || echo "ran $*"\n`;
 /** A fake npm that installs the fake Node.js. */
@@ -30,7 +30,8 @@ function clone(t: ExecutionContext, own: Readonly<Record<string, string>>, pinne
     const found = folders.map((folder) => path.join(folder, name)).find((file) => existsSync(file));
     if (found !== undefined) symlinkSync(found, path.join(pc, 'bin', name));
   }
-  for (const [name, script] of Object.entries(own)) writeFileSync(path.join(pc, 'bin', name), script, { mode: 0o755 });
+  for (const [name, script] of Object.entries({ uname: '#!/bin/sh\necho Linux x86_64\n', ...own }))
+    writeFileSync(path.join(pc, 'bin', name), script, { mode: 0o755 });
   writeFileSync(path.join(pc, 'pinned'), pinned);
   const env = { PATH: path.join(pc, 'bin'), LOG: path.join(pc, 'log'), PINNED_NODE: path.join(pc, 'pinned') };
   const run = (...args: string[]) => {
@@ -47,7 +48,7 @@ const node = (version: string) => `#!/bin/sh\necho ${version}\n`;
 test('the launcher reports a missing npm in one line', (t) => {
   const { status, errors } = clone(t, {}).run('build');
   t.is(status, 78);
-  t.deepEqual(errors, ['plumpos: npm is missing; it comes with the Debian packages nodejs and npm']);
+  t.deepEqual(errors, ['plumpos: npm is missing; install the packages nodejs and npm']);
 });
 
 test('the launcher reports an outdated Node.js in one line and downloads nothing', (t) => {
@@ -71,11 +72,24 @@ test('a failed npm ci is reported in the last line, with the exit status for a t
   t.regex(errors.at(-1) ?? '', /^plumpos: 'npm ci' in \S+clone failed \(its message stands above\)$/);
 });
 
-test('the launcher names the missing library if the pinned Node.js does not start and there is no apt', (t) => {
+test('the launcher names the missing library if the pinned Node.js does not start and it cannot be fetched', (t) => {
   const { run } = clone(t, { npm: NPM, node: node('v20.19.2') }, '#!/bin/sh\nexit 127\n');
   const { status, errors } = run('build');
-  t.is(status, 78);
-  t.regex(errors.at(-1) ?? '', /^plumpos: libatomic\.so\.1 is missing on this machine, and it has no apt/);
+  t.is(status, 75);
+  t.regex(errors.at(-1) ?? '', /^plumpos: libatomic\.so\.1 could not be fetched; .* package libatomic1/);
+});
+
+test('another platform gets one line, before anything is downloaded', (t) => {
+  for (const platform of ['Darwin arm64', 'Linux aarch64']) {
+    const fresh = clone(t, { npm: NPM, node: node('v20.19.2'), uname: `#!/bin/sh\necho ${platform}\n` });
+    const { status, errors } = fresh.run('build');
+    t.is(status, 78);
+    t.regex(
+      errors.join('\n'),
+      new RegExp(`^plumpos: PlumpOS needs an x86-64 Linux with glibc, and this is ${platform};.*$`),
+    );
+    t.throws(fresh.npmRuns, { code: 'ENOENT' });
+  }
 });
 
 test('a fresh clone installs its packages once and dispatches each command to the right program', (t) => {

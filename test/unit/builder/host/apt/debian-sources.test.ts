@@ -1,7 +1,6 @@
 // Tests how the Debian archive is chosen from the environment and the host's apt sources.
 import { writeFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
-import type { PlumpError } from '#runtime/common/base/errors.ts';
 import { debianSources, environmentSources } from '#builder/host/apt/debian-sources.ts';
 import { folderWith } from '../../../../helpers/common/folder-with.ts';
 
@@ -65,14 +64,30 @@ test("a vendor's archive that ends in /debian is recognised by its key or by its
   t.is(chosen(t, { [VENDOR_FILE]: VENDOR, [MAIN_FILE]: DEBIAN, ...release }), 'http://mirror.lan/debian');
 });
 
-test('a machine that has only vendor archives gets one error with the steps that remain', (t) => {
+test("a machine that has only vendor archives uses Debian's snapshot service", (t) => {
   const ubuntu = 'deb http://mirror.lan/ubuntu noble main\ndeb https://code.example/code stable main\n';
-  const hint = (files: Readonly<Record<string, string>>) =>
-    t.throws<PlumpError>(() => chosen(t, { [VENDOR_FILE]: SIGNED_VENDOR, [MAIN_FILE]: ubuntu, ...files })).hint ?? '';
+  t.regex(chosen(t, { [VENDOR_FILE]: SIGNED_VENDOR, [MAIN_FILE]: ubuntu }) ?? '', /^http:\/\/snapshot\.debian\.org\//);
+});
+
+test("the repository's keys stand in for a keyring that is missing or too old", (t) => {
   const keyring = 'usr/share/keyrings/debian-archive-keyring.gpg';
-  t.regex(hint({}), /sudo apt install debian-archive-keyring\n[^]*export PLUMPOS_MIRROR=/);
-  t.regex(hint({ [keyring]: 'Signing Key (11/bullseye)' }), /too old[^]*export PLUMPOS_MIRROR=/);
-  t.notRegex(hint({ [keyring]: 'Signing Key (12/bookworm)' }), /keyring/);
+  const keysWith = (userId: string | undefined) => {
+    const root = folderWith(t, userId === undefined ? [] : [keyring]);
+    if (userId !== undefined) writeFileSync(`${root}/${keyring}`, userId);
+    return debianSources({ suite: 'trixie' }, root)[0]?.fields['Signed-By'] ?? '';
+  };
+  t.regex(keysWith(undefined), /^\n -----BEGIN PGP PUBLIC KEY BLOCK-----\n \.\n/);
+  t.is(keysWith('Signing Key (11/bullseye)'), keysWith(undefined));
+  t.true(keysWith('Signing Key (12/bookworm)').endsWith(keyring));
+});
+
+test('a snapshot has its security archive beside it, and may be expired only if its date is past', (t) => {
+  const sourcesAt = (date: string) =>
+    debianSources({ suite: 'trixie', mirror: `https://s.lan/archive/debian/${date}` });
+  t.is(sourcesAt('20260101T120000Z/').at(-1)?.uri, 'https://s.lan/archive/debian-security/20260101T120000Z');
+  const checks = (date: string) => sourcesAt(date).map(({ fields }) => fields['Check-Valid-Until']);
+  t.deepEqual(checks('20260101'), ['no', 'no', 'no']);
+  t.deepEqual(checks('29990101T000000Z'), [undefined, undefined, undefined]);
 });
 
 test('a private copy of Debian with its own key is recognised by its Release file or its updates suite', (t) => {

@@ -1,0 +1,138 @@
+// Tests both readers of a Debian archive, apt and the one that fetches apt, against a small signed archive.
+import { hash } from 'node:crypto';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import test from 'ava';
+import { execa } from 'execa';
+import { createCleartextMessage, generateKey, sign } from 'openpgp';
+import { AptRoot } from '#builder/host/apt/apt-root.ts';
+import { debianSources } from '#builder/host/apt/debian-sources.ts';
+import { DirectArchive } from '#builder/host/apt/direct/direct-archive.ts';
+import { withCurrentPackages } from '#builder/host/apt/moving-archive.ts';
+import { SnapshotStandIn, withChangedByte } from '../../helpers/builder/snapshot-stand-in.ts';
+
+const DAY_MS = 86_400_000;
+const LIST = 'main/binary-amd64/Packages';
+const daysAgo = (days) => new Date(Date.now() - days * DAY_MS);
+const newKey = () => generateKey({ userIDs: [{ name: 'archive' }], date: daysAgo(100), format: 'object' });
+const key = await newKey();
+
+/** An archive whose one package, `tool`, has its version in the file /version. The machine has no apt sources. */
+async function openArchive(t) {
+  const directory = mkdtempSync(path.join(os.tmpdir(), 'plumpos-archive-'));
+  const files = new Map();
+  const standIn = await SnapshotStandIn.open((archive, file) => files.get(`${archive}/${file}`));
+  t.teardown(() => {
+    standIn[Symbol.dispose]();
+    delete process.env.http_proxy;
+    rmSync(directory, { recursive: true });
+  });
+  const keyring = path.join(directory, 'key.gpg');
+  writeFileSync(keyring, key.publicKey.write());
+
+  async function publish(
+    version,
+    { archive = 'debian', suite = 'trixie', age = 0, signer = key, codename = suite } = {},
+  ) {
+    const tree = path.join(directory, 'tree');
+    const control = `Package: tool\nVersion: ${version}\nArchitecture: amd64\nMaintainer: a <a@example.org>\nDescription: x\n`;
+    mkdirSync(`${tree}/DEBIAN`, { recursive: true });
+    writeFileSync(`${tree}/DEBIAN/control`, control);
+    writeFileSync(`${tree}/version`, version);
+    await execa('dpkg-deb', ['-Zxz', '--root-owner-group', '--build', tree, `${tree}.deb`]);
+    const deb = readFileSync(`${tree}.deb`);
+    const list = `${control}Filename: pool/tool_${version}.deb\nSize: ${deb.length}\nSHA256: ${hash('sha256', deb)}\n`;
+    const dates = `Date: ${daysAgo(age + 1).toUTCString()}\nValid-Until: ${daysAgo(age - 6).toUTCString()}`;
+    const text = `Codename: ${codename}\n${dates}\nArchitectures: amd64\nComponents: main\nSHA256:\n ${hash('sha256', list)} ${list.length} ${LIST}\n`;
+    const message = await createCleartextMessage({ text });
+    const signed = await sign({ message, signingKeys: signer.privateKey, date: daysAgo(age + 1) });
+    for (const name of files.keys()) if (name.startsWith(`${archive}/pool/`)) files.delete(name);
+    files.set(`${archive}/pool/tool_${version}.deb`, deb);
+    files.set(`${archive}/dists/${suite}/${LIST}`, Buffer.from(list));
+    files.set(`${archive}/dists/${suite}/InRelease`, Buffer.from(signed));
+  }
+
+  const notices = [];
+  const cache = path.join(directory, 'cache');
+  const unpacked = path.join(directory, 'unpacked');
+  const sourcesOf = (mirror) => debianSources({ suite: 'trixie', mirror, keyring }, directory);
+  const openApt = (mirror) => AptRoot.open({ cache, sources: sourcesOf(mirror), notice: (text) => notices.push(text) });
+  const fetchTool = async (apt) => (await apt.fetch(await apt.exact(['tool'])))[0];
+  const readers = {
+    apt: async (mirror) => execa('dpkg-deb', ['-x', await fetchTool(await openApt(mirror)), unpacked]),
+    'the first fetch': async (mirror) => (await DirectArchive.open(sourcesOf(mirror))).unpack(['tool'], unpacked),
+  };
+  const version = () => (existsSync(unpacked) ? readFileSync(`${unpacked}/version`, 'utf8') : undefined);
+  return { standIn, publish, openApt, fetchTool, readers, version, notices, cache };
+}
+
+const CHANGES = [
+  ['index', /InRelease$/, 'Architectures: amd6'],
+  ['package list', /Packages$/, 'Maintainer: '],
+  ['package', /\.deb$/, 'debian-binary   '],
+];
+
+for (const reader of ['apt', 'the first fetch']) {
+  for (const [what, name, after] of CHANGES)
+    test.serial(`${reader} refuses a changed ${what}`, async (t) => {
+      const { standIn, publish, readers, version } = await openArchive(t);
+      await publish('1');
+      standIn.tamper = (file, content) => (name.test(file) ? withChangedByte(content, after) : content);
+      const error = await t.throwsAsync(readers[reader](standIn.mirrorAt(daysAgo(0))), { code: 'PLUMP_FETCH' });
+      t.regex(`${error.message} ${error.hint}`, /no valid signature|does not match (the|its) signed index/);
+      t.is(version(), undefined);
+    });
+
+  test.serial(`${reader} refuses an index that another key has signed`, async (t) => {
+    const { standIn, publish, readers } = await openArchive(t);
+    await publish('1', { signer: await newKey() });
+    const error = await t.throwsAsync(readers[reader](standIn.mirrorAt(daysAgo(0))), { code: 'PLUMP_FETCH' });
+    t.regex(error.hint, /PLUMPOS_KEYRING/);
+  });
+
+  test.serial(`${reader} accepts an expired index only for a date that the user has named`, async (t) => {
+    const { standIn, publish, readers, version } = await openArchive(t);
+    await publish('1', { age: 30 });
+    await publish('1', { archive: 'debian-security', suite: 'trixie-security', age: 30 });
+    process.env.http_proxy = standIn.origin;
+    await t.throwsAsync(readers[reader](undefined), { code: 'PLUMP_FETCH', message: /expired/ });
+    delete process.env.http_proxy;
+    await readers[reader](standIn.mirrorAt(daysAgo(30)));
+    t.is(version(), '1');
+  });
+}
+
+test.serial('the first fetch refuses the signed index of another suite', async (t) => {
+  const { standIn, publish, readers } = await openArchive(t);
+  await publish('1', { codename: 'bookworm' });
+  await t.throwsAsync(readers['the first fetch'](standIn.mirrorAt(daysAgo(0))), { message: /index of bookworm/ });
+});
+
+test.serial(
+  "without a mirror, today's snapshot is used with its security updates, and a mirror is advised",
+  async (t) => {
+    const { standIn, publish, readers, version, notices } = await openArchive(t);
+    await publish('1');
+    await publish('1+fix', { archive: 'debian-security', suite: 'trixie-security' });
+    process.env.http_proxy = standIn.origin;
+    const startMs = Date.now() - 1000;
+    await readers.apt(undefined);
+    t.is(version(), '1+fix');
+    t.regex(notices.join('\n'), /snapshot service; a mirror is faster/);
+    const [, ...parts] = /^http:\/\/snapshot\.debian\.org\/archive\/debian\/(....)(..)(..)T(..)(..)(..)Z\//.exec(
+      standIn.requests[0],
+    );
+    t.true(Date.UTC(parts[0], parts[1] - 1, ...parts.slice(2)) >= startMs);
+  },
+);
+
+test.serial('a package that the archive has replaced is fetched in its new version', async (t) => {
+  const { standIn, publish, openApt, fetchTool, cache } = await openArchive(t);
+  await publish('1', { age: 1 });
+  const apt = await openApt(standIn.mirrorAt(daysAgo(-1)));
+  await apt.exact(['tool']);
+  await publish('2');
+  t.regex(await withCurrentPackages(() => fetchTool(apt)), /tool_2_amd64\.deb$/);
+  t.is(readdirSync(path.join(cache, 'debs')).length, 1);
+});
