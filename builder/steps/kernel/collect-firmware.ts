@@ -19,7 +19,7 @@ const PACKAGES = ['realtek', 'misc-nonfree', 'linux-free', 'bnx2', 'bnx2x', 'qlo
 );
 /** Those for Wi-Fi cards. Debian 12 has MediaTek's in misc-nonfree. */
 const wifiPackages = (suite: string) => [
-  ...['iwlwifi', 'atheros', 'brcm80211', 'realtek', 'misc-nonfree'].map((vendor) => `firmware-${vendor}`),
+  ...['iwlwifi', 'atheros', 'ath9k-htc', 'brcm80211', 'realtek', 'misc-nonfree'].map((vendor) => `firmware-${vendor}`),
   ...(suite === 'bookworm' ? [] : ['firmware-mediatek']),
   'wireless-regdb',
 ];
@@ -41,7 +41,7 @@ export async function collectFirmware(context: BuildContext, report: StepReport)
   ];
   const debs = await apt.exact([...new Set(names.flat())]);
   const kernels = made(context, 'kernels').map(({ identity }) => identity);
-  const inputs = { kernels, packages: debs.map(({ hash }) => hash), epoch: plan.list.epoch, recipe: 5 };
+  const inputs = { kernels, packages: debs.map(({ hash }) => hash), epoch: plan.list.epoch, recipe: 6 };
   const { folder } = await cache.result('firmware', inputs, async (directory) => {
     const named = await namedFirmware(context, path.join(directory, 'modules'));
     const packages = await unpackPackages(cacheFolder, apt, debs);

@@ -4,19 +4,27 @@ import path from 'node:path';
 
 const IWLWIFI = /^(iwlwifi-.+)-(\d+)\.ucode$/;
 /** The chips of laptops, whose drivers declare only some of their files, or none. */
-const ATHEROS = ['ath10k/{QCA6174,QCA9377}', 'ath11k/{QCA2066,QCA6390,WCN6855}', 'ath12k/WCN7850'];
+const WHOLE_DIRECTORIES = ['ath10k/{QCA6174,QCA9377}', 'ath11k/{QCA2066,QCA6390,WCN6855}', 'ath12k/WCN7850', 'rtlwifi'];
 
 /** Returns further patterns for Wi-Fi cards. @param directories the firmware directories of the packages */
 export function undeclaredFirmware(declared: readonly string[], directories: readonly string[]): string[] {
   const parsed = (names: readonly string[]) =>
     names.map((name) => IWLWIFI.exec(name)).filter((match) => match !== null);
   const known = parsed(declared);
-  const newest = Math.max(0, ...known.map(([, , version]) => Number(version)));
+  // Each family of chips has its own newest version. The driver counts down from there, and never tries a newer one.
+  const familyOf = (chip = '') => chip.split('-')[1];
+  const newestFor = (chip: string) => {
+    const relatives = known.filter(([, name]) => familyOf(name) === familyOf(chip));
+    return Math.max(0, ...(relatives.length > 0 ? relatives : known).map(([, , version]) => Number(version)));
+  };
   const chips = new Set(
     parsed(directories.flatMap((cwd) => globSync('iwlwifi-*.ucode', { cwd }))).map(([, chip = '']) => chip),
   );
   const others = [...chips].filter((chip) => !known.some(([, name]) => name === chip));
-  return [...ATHEROS.map((family) => `${family}/**/*`), ...others.toSorted().map((chip) => `${chip}-${newest}.ucode`)];
+  return [
+    ...WHOLE_DIRECTORIES.map((directory) => `${directory}/**/*`),
+    ...others.toSorted().map((chip) => `${chip}-${newestFor(chip)}.ucode`),
+  ];
 }
 
 /** Returns the files that satisfy a driver's entry, each with its source in a package's directory. */
