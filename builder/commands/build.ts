@@ -1,26 +1,19 @@
 // `plumpos build`: builds the ISO and the network boot files from the kernels, the packages and PlumpOS's own files.
-import { appendFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { copyFile } from 'node:fs/promises';
 import path from 'node:path';
 import { pasteable } from '#runtime/common/cli/called.ts';
 import { EXIT, messageOf, PlumpError } from '#runtime/common/base/errors.ts';
 import { knownError } from '#runtime/common/base/known-error.ts';
 import { defineVerb, type Io } from '#runtime/common/cli/verb.ts';
-import { cacheFolder } from '../cache/cache-folder.ts';
-import { checkFreeSpace } from '../cache/free-space.ts';
-import { StepCache } from '../cache/step-cache.ts';
-import { sweepCache } from '../cache/sweep-cache.ts';
 import { askPassphrase } from '../host/ask-passphrase.ts';
 import { checkOutputDirectory } from '../host/own-output.ts';
 import { OUTPUTS } from '../plan/arch.ts';
 import { BUILD_OPTIONS } from '../plan/build-options.ts';
 import { type BuildPlan, makeBuildPlan, planSummary } from '../plan/build-plan.ts';
 import { supplicantConfig } from '../plan/wifi-network.ts';
-import { type ProgressStyle, runSteps } from '../progress/build-progress.ts';
 import { buildSummary } from '../progress/build-summary.ts';
-import type { BuildContext } from '../steps/build-context.ts';
 import { buildList } from '../steps/build-list.ts';
 import { i586BuildList } from '../steps/i586/build-list.ts';
+import { runBuild } from '../steps/run-build.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
 
@@ -42,7 +35,7 @@ export const buildVerb = defineVerb({
     try {
       const plan = makeBuildPlan(values, root, io.cwd);
       checkOutputDirectory(plan.out, values.sources, values.arch);
-      if (values['dry-run']) io.out(`${JSON.stringify(planSummary(plan), null, values.json ? 0 : 2)}\n`);
+      if (values['dry-run']) printPlan(plan, io);
       else await build(plan, io);
       return EXIT.done;
     } catch (thrown) {
@@ -54,30 +47,20 @@ export const buildVerb = defineVerb({
   },
 });
 
+function printPlan(plan: BuildPlan, io: Io): void {
+  for (const text of plan.addons.warnings) io.err(`warning: ${text}`);
+  io.out(`${JSON.stringify(planSummary(plan), null, plan.options.json ? 0 : 2)}\n`);
+}
+
 async function build(plan: BuildPlan, io: Io): Promise<void> {
   const wifiConfig = await askForWifi(plan.options.wifi, io);
-  const cacheDir = cacheFolder(io.env);
-  await checkFreeSpace(cacheDir, plan.out, plan.options);
-  mkdirSync(cacheDir, { recursive: true });
-  const work = mkdtempSync(path.join(cacheDir, '.build-'));
-  // Remove the work directory even if a second Ctrl-C calls process.exit.
-  const clean = () => rmSync(work, { recursive: true, force: true });
-  process.on('exit', clean);
-  const log = new BuildLog(path.join(work, 'build.log'));
-  const cache = new StepCache(cacheDir, { use: !plan.options['no-cache'] });
-  const context: BuildContext = { plan, cacheFolder: cacheDir, cache, work, signal: io.signal, wifiConfig };
+  const { arch } = plan.options;
+  const logFile = path.join(plan.out, OUTPUTS[arch].log);
   const startMs = performance.now();
-  try {
-    const steps = plan.options.arch === 'i586' ? i586BuildList(context) : buildList(context);
-    await runSteps(steps, styleOf(plan, io), io, (line) => log.write(line));
-    await copyFile(log.file, path.join(plan.out, OUTPUTS[plan.options.arch].log));
-    await sweepCache(cacheDir);
-  } catch (error) {
-    throw await explainFailure(error, log, cacheDir, io);
-  } finally {
-    clean();
-    process.off('exit', clean);
-  }
+  const context = await runBuild(
+    { plan, stepsOf: arch === 'i586' ? i586BuildList : buildList, wifiConfig, logFile },
+    io,
+  );
   const summary = await buildSummary(context, (performance.now() - startMs) / 1000);
   io.out(
     plan.options.json
@@ -94,46 +77,4 @@ async function askForWifi(ssid: string | undefined, io: Io): Promise<string | un
   );
   if (passphrase === '') io.err('the passphrase is empty, so the nodes look for an open network');
   return supplicantConfig(ssid, passphrase);
-}
-
-function styleOf(plan: BuildPlan, io: Io): ProgressStyle {
-  if (plan.options.json) return 'json';
-  // The animated list is drawn on standard output, so it is used only if that is a terminal.
-  return io.interactive && io.terminal ? 'moving' : 'plain';
-}
-
-/** Appends lines to the build log. Write errors, such as a full disk, are ignored. */
-class BuildLog {
-  readonly file: string;
-
-  constructor(file: string) {
-    this.file = file;
-    appendFileSync(file, '');
-  }
-
-  write(line: string): void {
-    try {
-      appendFileSync(this.file, `${line}\n`);
-    } catch {
-      // The running step will hit the same error and report it.
-    }
-  }
-}
-
-/** Saves the log of a failed build in the cache, and returns the error to show to the user. */
-async function explainFailure(error: unknown, log: BuildLog, cacheDir: string, io: Io): Promise<unknown> {
-  if (io.signal.aborted) return new PlumpError('PLUMP_STOPPED', 'stopped');
-  log.write(error instanceof Error ? (error.stack ?? error.message) : String(error));
-  const savedLog = path.join(cacheDir, 'build.log');
-  const saved = await copyFile(log.file, savedLog).then(
-    () => true,
-    () => false,
-  );
-  if (saved) io.err(`the build log is in ${savedLog}`);
-  if (!(error instanceof PlumpError) && /ENOSPC|no space left on device/i.test(messageOf(error)))
-    return new PlumpError('PLUMP_DISK', `the disk is full: ${messageOf(error).trim().split('\n').at(-1)}`, {
-      cause: error,
-      hint: 'free some space, or choose another directory with --out DIR or PLUMPOS_CACHE=DIR',
-    });
-  return error;
 }

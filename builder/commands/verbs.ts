@@ -7,11 +7,13 @@ import { checkVerb } from './check.ts';
 import { inspectVerb } from './inspect.ts';
 import { labVerb } from './lab.ts';
 import { packageVerb } from './package.ts';
+import { releaseVerb } from './release.ts';
 import { testVerb } from './test.ts';
 
 export const builderVerbs: readonly Verb[] = [
   buildVerb,
   packageVerb,
+  releaseVerb,
   inspectVerb,
   bootVerb,
   labVerb,

@@ -4,8 +4,13 @@ import { type FileHandle, open } from 'node:fs/promises';
 import path from 'node:path';
 import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
 import { hashFile } from '../cache/hash-files.ts';
-import { type IsoImage, openIso } from '../formats/iso.ts';
-import { CONTENTS_FILE, contentsChecksum, decodeContents, type IsoContents } from '../formats/iso-contents.ts';
+import { type IsoImage, openIso } from '#runtime/common/model/image/iso.ts';
+import {
+  CONTENTS_FILE,
+  contentsChecksum,
+  decodeContents,
+  type IsoContents,
+} from '#runtime/common/model/image/iso-contents.ts';
 import { parsePackageList } from '../formats/package-list.ts';
 import { OUTPUTS } from '../plan/arch.ts';
 import { readAt } from './read-at.ts';

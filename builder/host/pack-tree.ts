@@ -6,6 +6,9 @@ import { pipeline } from 'node:stream/promises';
 import { TarWriter } from '../formats/tar-writer.ts';
 import type { RootTree } from '../plan/root-tree.ts';
 
+/** Each chunk passes several streams, which costs more than its compression if it is small. */
+const CHUNK_BYTES = 2 ** 20;
+
 /** The entries are sorted, owned by root and have the same time, so the same tree always gives the same bytes. */
 export async function packTree(tar: TarWriter, tree: RootTree, mtime: number): Promise<void> {
   for (const [path, entry] of tree.sorted()) {
@@ -16,7 +19,7 @@ export async function packTree(tar: TarWriter, tree: RootTree, mtime: number): P
         path,
         { mode: entry.mode, mtime },
         (await stat(entry.source)).size,
-        createReadStream(entry.source),
+        createReadStream(entry.source, { highWaterMark: CHUNK_BYTES }),
       );
   }
 }

@@ -14,11 +14,14 @@ export interface SquashfsOptions {
 }
 
 /** Part of the cache key of each step that makes a squashfs. Increment it if the same files give different bytes. */
-export const SQUASHFS_RECIPE = { zstd: 3, lz4: 2, xz: 2 } as const;
+export const SQUASHFS_RECIPE = { zstd: 4, lz4: 2, xz: 2 } as const;
 
-/** With zstd, 1 MB blocks would save 3 MB on the medium, but cost time and 32 MB of RAM on a small node. */
+/**
+ * With zstd, 1 MB blocks would save 3 MB on the medium, but cost time and 32 MB of RAM on a small node. Level 22 saves
+ * 1 % and takes twice as long, and level 13 costs 4 %.
+ */
 const SQUASHFS_ARGS = {
-  zstd: ['-comp', 'zstd', '-Xcompression-level', '22', '-b', '256K'],
+  zstd: ['-comp', 'zstd', '-Xcompression-level', '15', '-b', '256K'],
   /** For images that are read on this machine. They are twice as large as with zstd, but very fast to create. */
   lz4: ['-comp', 'lz4', '-b', '256K'],
   xz: ['-comp', 'xz', '-Xbcj', 'x86', '-b', '1M'],

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { decodeText } from '#runtime/common/base/decode-text.ts';
 import { PlumpError } from '#runtime/common/base/errors.ts';
 import { type ListEntry, parsePackageList, TARBALL } from '../formats/package-list.ts';
+import { printable } from '../formats/printable.ts';
 import { MAX_ADDON_BYTES, TOO_LARGE_HINT } from './addon-limits.ts';
 
 /** A tarball to install, with the line that lists it. */
@@ -21,6 +22,8 @@ export interface Addons {
   readonly overlay: string | undefined;
   /** The text of the lists, which is recorded on the medium. */
   readonly list: string;
+  /** One for each directory with tarballs that its list does not name. */
+  readonly warnings: readonly string[];
 }
 
 /** The directories that may contain a `list`, in installation order. Tarballs are next to their list. */
@@ -50,6 +53,7 @@ export function findAddons(cwd: string, packages: string | undefined, overlay: s
     tarballs: lists.flatMap((list) => readList(list, path.relative(cwd, list))),
     overlay: isDirectory(overlayPath) ? overlayPath : undefined,
     list: lists.map(text).join(''),
+    warnings: lists.flatMap((list) => unlistedWarning(list, path.relative(cwd, list))),
   };
 }
 
@@ -65,6 +69,21 @@ function listIn(directory: string, required: boolean): string[] {
   throw new PlumpError('PLUMP_PACKAGE', `${directory} has no list, so nothing in it would be installed`, {
     hint: `write the names of the tarballs into ${list}, one per line, e.g. cdrom:${unlisted ?? 'NAME.tar.gz'}`,
   });
+}
+
+/** A tarball whose line is commented out is left out on purpose. */
+function unlistedWarning(list: string, shown: string): string[] {
+  const listed = parsePackageList(text(list), shown).map(({ file }) => file);
+  const commented = [...text(list).matchAll(/#.*/g)].flatMap(([comment]) => comment.split(/[\s#:/]+/));
+  const unlisted = readdirSync(path.dirname(list))
+    .filter((name) => TARBALL.test(name) && !name.startsWith('.') && ![...listed, ...commented].includes(name))
+    .toSorted()
+    .map(printable);
+  if (unlisted.length === 0) return [];
+  const remedy = `to install a tarball, add a line such as cdrom:${unlisted[0]}`;
+  return [
+    `${shown} does not name ${unlisted.join(', ')}, which ${unlisted.length > 1 ? 'are' : 'is'} left out; ${remedy}`,
+  ];
 }
 
 function isDirectory(file: string): boolean {

@@ -45,7 +45,7 @@ export function makeBasePlan(options: BuildOptions, root: string, cwd: string): 
     list,
     suite: list.suite,
     kernels: [],
-    addons: { tarballs: [], overlay: undefined, list: '' },
+    addons: { tarballs: [], overlay: undefined, list: '', warnings: [] },
     keyFile: path.join(cwd, 'cluster.key'),
     // A configuration file applies to both images, so options that only the 64-bit image has are no error.
     options: is32Bit ? { ...options, 'no-secure-boot': true, 'cpu-level': undefined, wifi: undefined } : options,

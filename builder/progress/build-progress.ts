@@ -1,6 +1,7 @@
 // Runs the build steps and shows their progress as an animated list, plain lines or JSON.
 import { Listr, type ListrTask } from 'listr2';
 import type { Io } from '#runtime/common/cli/verb.ts';
+import { type Ordered, orderSteps, type StepRuns } from './step-order.ts';
 
 /** The messages that a running step can send. */
 export interface StepReport {
@@ -11,7 +12,7 @@ export interface StepReport {
 }
 
 /** `title` starts with a present participle. `run` returns why the step had to run, or undefined for a cache hit. */
-export interface Step {
+export interface Step extends Ordered<Step> {
   readonly title: string;
   run(report: StepReport): Promise<string | undefined>;
 }
@@ -19,15 +20,21 @@ export interface Step {
 /** An animated list for terminals, plain lines for other outputs, or one JSON object per line for programs. */
 export type ProgressStyle = 'moving' | 'plain' | 'json';
 
-/** Runs the steps in order. The first error stops the build and is rethrown. */
+/**
+ * Runs independent steps at the same time. The first error stops the build, and is rethrown when no step runs any more.
+ * @param stop makes the running steps end soon
+ */
 export async function runSteps(
   steps: readonly Step[],
   style: ProgressStyle,
   io: Io,
   log: (line: string) => void,
+  stop: () => void,
 ): Promise<void> {
-  if (style === 'moving') await runAnimated(steps, io, log);
-  else for (const step of steps) await runPlain(step, style, io, log);
+  const runs = orderSteps(steps, stop);
+  if (style === 'moving') await runAnimated(steps, runs, io, log);
+  else await Promise.allSettled(steps.map((step) => runs.run(step, () => runPlain(step, style, io, log))));
+  await runs.finished();
 }
 
 /** Sends a step's message to both the log and the display. */
@@ -50,28 +57,36 @@ async function runPlain(step: Step, style: ProgressStyle, io: Io, log: (line: st
   });
 }
 
-async function runAnimated(steps: readonly Step[], io: Io, log: (line: string) => void): Promise<void> {
+async function runAnimated(
+  steps: readonly Step[],
+  runs: StepRuns<Step>,
+  io: Io,
+  log: (line: string) => void,
+): Promise<void> {
   const warnings: string[] = [];
   const tasks = steps.map(
     (step): ListrTask => ({
-      title: step.title,
+      title: `${step.title} (waiting)`,
       task: async (_, task) => {
-        const why = await runStep(step, io, (event, text) => {
-          log(`${event} ${step.title}: ${text}`);
-          if (event === 'notice') task.output = text;
-          if (event === 'warning') warnings.push(text);
-        });
-        task.title = `${step.title} (${why})`;
+        const work = async () => {
+          task.title = step.title;
+          const why = await runStep(step, io, (event, text) => {
+            log(`${event} ${step.title}: ${text}`);
+            if (event === 'notice') task.output = text;
+            if (event === 'warning') warnings.push(text);
+          });
+          task.title = `${step.title} (${why})`;
+        };
+        if ((await runs.run(step, work)) === 'stopped') task.skip(`${step.title} (stopped)`);
       },
     }),
   );
-  try {
-    await new Listr(tasks, {
-      registerSignalListeners: false,
-      rendererOptions: { collapseErrors: false, showErrorMessage: false },
-    }).run();
-  } finally {
-    // Print the warnings after the list has stopped redrawing.
-    for (const text of warnings) io.err(`warning: ${text}`);
-  }
+  await new Listr(tasks, {
+    concurrent: true,
+    exitOnError: false,
+    registerSignalListeners: false,
+    rendererOptions: { collapseErrors: false, showErrorMessage: false },
+  }).run();
+  // Print the warnings after the list has stopped redrawing.
+  for (const text of warnings) io.err(`warning: ${text}`);
 }

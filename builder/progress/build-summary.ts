@@ -1,10 +1,13 @@
 // Produces the summary that is printed after a successful build.
-import { stat } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
+import { shellWord } from '#runtime/common/base/shell-word.ts';
 import { shownPath } from '../render/shown-path.ts';
 import type { BuildOptions } from '../plan/build-options.ts';
-import { secretPlaces } from '../plan/build-plan.ts';
-import { type Arch, MIN_RAM_BY_ARCH, OUTPUTS } from '../plan/arch.ts';
+import { type BuildPlan, secretPlaces } from '../plan/build-plan.ts';
+import { OUTPUTS } from '../plan/arch.ts';
+import type { MinimumRam } from '../plan/minimum-ram.ts';
 import { type BuildContext, made } from '../steps/build-context.ts';
 
 /** The summary as text, and as data for `--json`. */
@@ -19,42 +22,53 @@ export async function buildSummary(context: BuildContext, seconds: number): Prom
   const sizes = await partSizes(context);
   const { arch } = plan.options;
   const iso = path.join(plan.out, OUTPUTS[arch].iso);
+  const manifest = await readFile(path.join(made(context, 'media'), OUTPUTS[arch].manifest), 'utf8');
+  const { minimumRamMB } = JSON.parse(manifest) as { minimumRamMB: MinimumRam };
   const data = {
     iso,
     image: made(context, 'identity').slice(0, 16),
     sizes,
-    minimumRamMB: MIN_RAM_BY_ARCH[arch],
+    minimumRamMB,
     seconds: Math.round(seconds * 10) / 10,
   };
   const shown = shownPath(iso, plan.cwd);
-  const launcher = plan.root === plan.cwd ? './plumpos' : shownPath(path.join(plan.root, 'plumpos'), plan.cwd);
-  const pxe = shownPath(path.join(plan.out, 'pxe'), plan.cwd);
   const lines = [
     '',
     `${shown}  ${megabytes(sizes['iso'] ?? 0)}  (image ${data.image}, ${data.seconds} s)`,
     ...Object.entries(sizes)
       .filter(([name]) => name !== 'iso')
       .map(([name, size]) => `  ${name.padEnd(28)} ${megabytes(size).padStart(9)}`),
-    minimumRamLine(arch),
+    minimumRamLine(minimumRamMB),
     ...secretLines(plan.options, shownPath(plan.keyFile, plan.cwd)),
     ...shellLines(plan.options),
     '',
-    `Try it in a VM:  ${launcher} boot ${shown}`,
-    `USB stick:       sudo dd if=${shown} of=/dev/sdX bs=4M conv=fsync status=progress   (sdX: docs/getting-started.md)`,
-    arch === 'amd64'
-      ? `Network boot:    ${pxe} is a TFTP root; see its dnsmasq.conf.example for a server`
-      : `Network boot:    ${pxe}, which '${launcher} build' completes, gives each PC the image for its CPU`,
-    ...(plan.options['pxe-key']
-      ? []
-      : ["                 These nodes ask for the join code ('plumpos key show'); --pxe-key embeds it."]),
+    ...nextSteps(plan, shown),
   ];
   return { text: `${lines.join('\n')}\n`, data };
 }
 
-function minimumRamLine(arch: Arch): string {
-  const { cd, pxe } = MIN_RAM_BY_ARCH[arch];
-  const uefi = arch === 'amd64' ? `${MIN_RAM_BY_ARCH.amd64.uefi} MB with UEFI` : 'this image does not boot with UEFI';
-  return `Minimum RAM per node: ${cd} MB from CD or USB stick, ${pxe} MB from the network (BIOS); ${uefi}.`;
+function nextSteps({ root, cwd, out, options }: BuildPlan, iso: string): string[] {
+  const launcher = root === cwd ? './plumpos' : shownPath(path.join(root, 'plumpos'), cwd);
+  const from = out === path.join(cwd, 'final') ? '' : ` --from ${shownPath(out, cwd)}`;
+  const admit = options['pxe-key'] ? '' : `, and then in another terminal: sudo ${launcher} admit --all`;
+  return [
+    `Try it in a VM:  ${launcher} boot ${iso}`,
+    `USB stick:       sudo dd if=${iso} of=/dev/sdX bs=4M conv=fsync status=progress   (sdX: docs/getting-started.md)`,
+    ...(options.arch === 'amd64' ? [`Join this PC:    ${joinCommand(launcher, cwd, out, options)}`] : []),
+    `Network boot:    sudo ${launcher} serve${from}${admit}`,
+  ];
+}
+
+/** `join` finds the programs of a head only in final/. */
+function joinCommand(launcher: string, cwd: string, out: string, options: BuildOptions): string {
+  const flag = secretPlaces(options).length === 0 && !existsSync(path.join(cwd, 'cluster.key')) ? ' --new-cluster' : '';
+  if (out === path.join(cwd, 'final')) return `sudo ${launcher} join${flag}`;
+  return `sudo apt install ${shellWord(path.join(out, 'plumpos.deb'))} && sudo ${launcher} join${flag}`;
+}
+
+function minimumRamLine({ cd, pxe, uefi }: MinimumRam): string {
+  const withUefi = uefi === undefined ? 'this image does not boot with UEFI' : `${uefi} MB with UEFI`;
+  return `Minimum RAM per node: ${cd} MB from CD or USB stick, ${pxe} MB from the network (BIOS); ${withUefi}.`;
 }
 
 /** Explains which outputs contain the cluster secret. */

@@ -1,4 +1,4 @@
-// Lists the steps of a build in order. This is the place to start reading this directory.
+// Lists the steps of a build and what each waits for. This is the place to start reading this directory.
 import path from 'node:path';
 import { unmetCriuNeed } from '#runtime/common/model/criu-versions.ts';
 import { checkCriu, SECURE_BOOT } from '#runtime/common/model/kernel-needs.ts';
@@ -26,47 +26,89 @@ import { publish } from './publish.ts';
 import { squashRoot } from './squash-root.ts';
 import { unpackPackages } from './unpack-packages.ts';
 
-export function buildList(context: BuildContext): Step[] {
-  const step = (title: string, run: (report: StepReport) => Promise<string | undefined>): Step => ({ title, run });
+/** @param last replaces the step that copies the results to the output directory */
+export function buildList(context: BuildContext, last?: Step): Step[] {
+  const step = (title: string, run: Step['run'], needs?: readonly Step[]): Step => ({
+    title,
+    run,
+    ...(needs && { needs }),
+  });
+  const lists = step('Reading the package lists', (report) => openLists(context, report), []);
+  const tools = step('Fetching the tools', (report) => openTools(context, report), [lists]);
+  const programs = step('Fetching the programs', (report) => fetchPrograms(context, report), [lists]);
+  const bundle = step('Bundling agent and tools', () => makeBundle(context), [lists]);
+  const kernels = step('Preparing the kernels', (report) => makeKernels(context, report), [tools, programs]);
+  const node = step('Stripping Node.js', (report) => makeNode(context, report), [tools]);
+  const native = step('Compiling the C programs', () => makeNative(context), [tools]);
+  const tree = step('Assembling the root file system', (report) => makeImageTree(context, report));
+  // With --no-cache, this step may unpack packages again whose files the later steps read.
+  const addons = step('Merging add-ons and overlay', (report) => makeAddons(context, report));
   return [
-    step('Fetching the tools', (report) => openTools(context, report)),
-    step('Preparing the kernels', (report) => makeKernels(context, report)),
-    step('Stripping Node.js', (report) => makeNode(context, report)),
-    step('Compiling the C programs', () => makeNative(context)),
-    step('Bundling agent and tools', () => makeBundle(context)),
-    step('Assembling the root file system', (report) => makeImageTree(context, report)),
-    step('Merging add-ons and overlay', (report) => makeAddons(context, report)),
-    step('Packing the root file system', () => squashRoot(context)),
-    step('Packing the tree of a head', () => makeHeadTree(context)),
+    ...[lists, tools, programs, bundle, kernels, node, native, tree, addons],
+    step('Packing the root file system', () => squashRoot(context), [addons]),
+    step('Packing the tree of a head', () => makeHead(context), [addons]),
     step('Writing ISO and network boot files', (report) => makeMedia(context, report)),
     ...(context.plan.options.sources
       ? [step('Collecting the source packages', (report) => collectSources(context, report))]
       : []),
-    step('Putting the results in place', (report) => publish(context, report)),
+    last ?? step('Putting the results in place', (report) => publish(context, report)),
   ];
 }
 
 /** Runs only the steps that lead to `context.tree`, the files of the base system. */
 export async function assembleBase(context: BuildContext, report: StepReport): Promise<void> {
-  for (const step of [openTools, makeNode, makeNative, makeBundle, makeTree]) await step(context, report);
+  for (const step of [openLists, openTools, unpackImagePackages, makeNode, makeNative, makeBundle, makeTree])
+    await step(context, report);
 }
 
-async function openTools(context: BuildContext, report: StepReport): Promise<string | undefined> {
+async function openLists(context: BuildContext, report: StepReport): Promise<string | undefined> {
   const { plan, cacheFolder: cache, signal } = context;
   const { mirror, keyring, 'no-cache': fresh } = plan.options;
   const sources = debianSources({ suite: plan.suite, mirror, keyring });
+  const startMs = Date.now();
   context.apt = await AptRoot.open({ cache, sources, signal, fresh, notice: (text) => report.notice(text) });
-  context.tools = await toolTree(cache, context.apt, 'image', signal);
-  context.signed = await toolTree(cache, context.apt, 'signed', signal);
+  return (await context.apt.fetchedAtMs) >= startMs ? 'refreshed' : undefined;
+}
+
+async function openTools(context: BuildContext, report: StepReport): Promise<string | undefined> {
+  const { cacheFolder: cache, signal } = context;
+  const apt = aptFor(context, report);
+  context.tools = await toolTree(cache, apt, 'image', signal);
+  context.signed = await toolTree(cache, apt, 'signed', signal);
   return context.tools.areNew || context.signed.areNew ? 'new packages' : undefined;
+}
+
+/** Returns the build's apt root, with its notices under the title of this step. */
+function aptFor(context: BuildContext, report: StepReport): AptRoot {
+  return made(context, 'apt').withNotices((text) => report.notice(text));
+}
+
+/** The programs share libraries, so one step unpacks them one after another. */
+async function fetchPrograms(context: BuildContext, report: StepReport): Promise<string | undefined> {
+  const { plan, cacheFolder: cache, signal } = context;
+  const apt = aptFor(context, report);
+  await unpackImagePackages(context, report);
+  context.dnsmasq = await unpackHeadProgram(cache, apt, 'dnsmasq-base', 'dnsmasq');
+  const options = { cache, signal, sources: newerCriuSources(plan.options), fresh: plan.options['no-cache'] };
+  context.newerCriu = await fetchNewerCriu(await imageCriuVersion(apt), options, report);
+  const all = [made(context, 'packages'), context.dnsmasq.packages, context.newerCriu?.packages ?? []].flat();
+  return all.some(({ isNew }) => isNew) ? 'new packages' : undefined;
+}
+
+async function unpackImagePackages(context: BuildContext, report: StepReport): Promise<void> {
+  const { programs, libraries, licences } = context.plan.list;
+  const apt = aptFor(context, report);
+  const wanted = await apt.exact([...Object.keys(programs), ...libraries, ...licences]);
+  context.packages = await unpackPackages(context.cacheFolder, apt, wanted);
 }
 
 async function makeKernels(context: BuildContext, report: StepReport): Promise<string | undefined> {
   const parts: KernelPart[] = [];
-  const criu = await fetchNewestCriu(context, report);
+  const apt = aptFor(context, report);
+  const criu = context.newerCriu ? versionOf(context.newerCriu) : await imageCriuVersion(apt);
   for (const source of context.plan.kernels) {
     const taken = namesTaken(context.plan.kernels, parts);
-    const from = source.form === 'stock' ? { ...source, path: await stockKernel(context) } : source;
+    const from = source.form === 'stock' ? { ...source, path: await stockKernel(apt) } : source;
     const part = await makeKernelPart(context, from, taken);
     for (const { feature, text } of [...part.findings, ...checkCriu(part.release, criu)])
       if (feature !== SECURE_BOOT || !context.plan.options['no-secure-boot'])
@@ -78,26 +120,11 @@ async function makeKernels(context: BuildContext, report: StepReport): Promise<s
   return parts.find((part) => part.why !== undefined)?.why;
 }
 
-/** Sets `context.newerCriu`, and returns the newest version of CRIU that the image can have. */
-async function fetchNewestCriu(context: BuildContext, report: StepReport): Promise<string> {
-  const { plan, cacheFolder: cache, signal } = context;
-  const options = { cache, signal, sources: newerCriuSources(plan.options), fresh: plan.options['no-cache'] };
-  const imageCriu = await imageCriuVersion(made(context, 'apt'));
-  context.newerCriu = await fetchNewerCriu(imageCriu, options, report);
-  return context.newerCriu ? versionOf(context.newerCriu) : imageCriu;
-}
-
 /** Downloads the suite's stock kernel, which the metapackage linux-image-amd64 depends on, and returns its path. */
-async function stockKernel(context: BuildContext): Promise<string> {
-  const apt = made(context, 'apt');
+async function stockKernel(apt: AptRoot): Promise<string> {
   const all = await apt.closure(['linux-image-amd64']);
   const image = all.filter((deb) => /^linux-image-\d.*-amd64$/.test(deb.name));
   return (await apt.fetch(image))[0] as string;
-}
-
-async function makeHeadTree(context: BuildContext): Promise<string | undefined> {
-  context.dnsmasq = await unpackHeadProgram(context.cacheFolder, made(context, 'apt'), 'dnsmasq-base', 'dnsmasq');
-  return await makeHead(context);
 }
 
 async function makeNode(context: BuildContext, report: StepReport): Promise<string | undefined> {
@@ -115,7 +142,7 @@ async function makeNode(context: BuildContext, report: StepReport): Promise<stri
 }
 
 async function makeNative(context: BuildContext): Promise<string | undefined> {
-  const result = await compileNative(context.cache, made(context, 'tools'), context.plan.root);
+  const result = await compileNative(context.cache, made(context, 'tools'), context.plan.root, context.signal);
   context.native = result.folder;
   return result.why;
 }
@@ -139,18 +166,16 @@ async function makeImageTree(context: BuildContext, report: StepReport): Promise
 
 async function makeTree(context: BuildContext): Promise<string | undefined> {
   const { plan } = context;
-  const apt = made(context, 'apt');
-  const wanted = await apt.exact([...Object.keys(plan.list.programs), ...plan.list.libraries, ...plan.list.licences]);
-  context.packages = await unpackPackages(context.cacheFolder, apt, wanted);
+  const packages = made(context, 'packages');
   context.tree = await assembleRoot({
     list: plan.list,
-    packages: context.packages,
+    packages,
     node: made(context, 'node'),
     native: made(context, 'native'),
     bundle: made(context, 'bundle'),
     files: path.join(plan.root, 'rootfs/root'),
     licensed: {
-      packages: context.packages,
+      packages,
       tools: made(context, 'tools'),
       signed: made(context, 'signed'),
       npm: await bundledPackages(made(context, 'bundle')),

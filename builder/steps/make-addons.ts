@@ -22,6 +22,7 @@ export async function makeAddons(context: BuildContext, report: StepReport): Pro
   if (plan.options.firmware || plan.options.wifi !== undefined) await collectFirmware(context, report);
   const addons = { ...plan.addons, tarballs: allTarballs(context) };
   const { tarballs, overlay } = addons;
+  for (const text of addons.warnings) report.warn(text);
   await warnOfOtherSystems(context, report);
   if (tarballs.length === 0 && overlay === undefined) return 'none';
   // An add-on may bring its own copy of the firmware that the image has.

@@ -42,13 +42,15 @@ export async function makeHead(context: BuildContext): Promise<string | undefine
     epoch: plan.list.epoch,
     launcher: LAUNCHER,
     debian: await hashFolder(path.join(plan.root, DEBIAN_FILES)),
-    recipe: 5,
+    recipe: 6,
   };
   const result = await cache.result('head', inputs, async (directory) => {
     const work = path.join(context.work, 'head');
     const tree = await headTree(context, work);
+    // Level 12 saves 0.5 % and takes half as long again.
     const zstd = createZstdCompress({
-      params: { [constants.ZSTD_c_compressionLevel]: 12, [constants.ZSTD_c_checksumFlag]: 1 },
+      chunkSize: 2 ** 18,
+      params: { [constants.ZSTD_c_compressionLevel]: 9, [constants.ZSTD_c_checksumFlag]: 1 },
     });
     const buildId = hash('sha256', JSON.stringify(inputs)).slice(0, 8);
     await settleBoth(

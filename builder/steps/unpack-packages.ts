@@ -16,6 +16,8 @@ export interface UnpackedPackage {
   /** The path of the .deb file. */
   readonly deb: string;
   readonly folder: string;
+  /** Whether this run has unpacked it. */
+  readonly isNew?: boolean;
 }
 
 /** Each package gets its own directory, which later builds reuse. */
@@ -31,9 +33,10 @@ export async function unpackPackages(
   for (const [i, deb] of wanted.entries()) {
     const file = files[i] as string;
     const folder = path.join(parent, `${deb.name}-${deb.hash.slice(-16)}`);
-    if (apt.fresh || !existsSync(folder)) await unpackDebs([file], folder);
+    const isNew = apt.fresh || !existsSync(folder);
+    if (isNew) await unpackDebs([file], folder);
     await touch([folder]);
-    unpacked.push({ name: deb.name, version: deb.version, hash: deb.hash, deb: file, folder });
+    unpacked.push({ name: deb.name, version: deb.version, hash: deb.hash, deb: file, folder, isNew });
   }
   return unpacked;
 }

@@ -111,6 +111,14 @@ const VIRTUAL_PARTS: readonly Part[] = [
   ),
   needing('a boot of the image', part('addons', 'build', 'package add, list and remove, --firmware, sbatch and Java')),
   needing(
+    'a boot of the image',
+    part('any-linux', 'build', 'an ordinary user builds and boots the ISO on a Linux without apt'),
+  ),
+  needing(
+    'firmware and boot media',
+    part('release', 'cluster', "from a release's files to jobs, by stick and by network"),
+  ),
+  needing(
     'firmware and boot media',
     part('boot', 'boot', 'more firmware and media, unfit PCs, the KVM probe'),
     part('sticks', 'boot', 'sticks as Rufus and Ventoy make them'),

@@ -3,7 +3,7 @@ import { copyFileSync, readFileSync, truncateSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import path from 'node:path';
 import test from 'ava';
-import { openIso } from '#builder/formats/iso.ts';
+import { openIso } from '#runtime/common/model/image/iso.ts';
 import { readAt } from '#builder/host/read-at.ts';
 import { finalFolder } from '../helpers/builder/boots.ts';
 import { Workplace } from '../helpers/builder/workplace.ts';

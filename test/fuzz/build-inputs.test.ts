@@ -2,7 +2,7 @@
 import { Readable } from 'node:stream';
 import test from 'ava';
 import { readBzImage } from '#builder/formats/bz-image.ts';
-import { openIso } from '#builder/formats/iso.ts';
+import { openIso } from '#runtime/common/model/image/iso.ts';
 import { embeddedConfig, unpackPayload } from '#builder/formats/kernel-config.ts';
 import { readModuleInfo } from '#builder/formats/kernel-module.ts';
 import { hardenSoftDeps, moduleClosure, readModuleIndex } from '#builder/formats/modules-files.ts';

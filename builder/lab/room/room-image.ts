@@ -3,7 +3,7 @@
 import { open } from 'node:fs/promises';
 import path from 'node:path';
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import { openIso } from '../../formats/iso.ts';
+import { openIso } from '#runtime/common/model/image/iso.ts';
 import { readKeyIfThere } from '../../host/cluster-key.ts';
 import { readAt } from '../../host/read-at.ts';
 import { type Arch, OUTPUTS } from '../../plan/arch.ts';

@@ -76,7 +76,8 @@ function compress(cpio: Buffer, kernel: Pick<InitrdParts, 'release' | 'config'>)
   if (!unpacksZstd(kernel)) return gzipSync(cpio, { level: 9 });
   return zstdCompressSync(cpio, {
     params: {
-      [constants.ZSTD_c_compressionLevel]: 19,
+      // Level 19 saves 0.3 MB and takes six times as long, while no other step can run.
+      [constants.ZSTD_c_compressionLevel]: 12,
       [constants.ZSTD_c_windowLog]: WINDOW_LOG,
       // The kernel verifies the checksum, so a corrupt initrd fails at once and not somewhere inside busybox.
       [constants.ZSTD_c_checksumFlag]: 1,

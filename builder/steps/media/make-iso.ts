@@ -3,11 +3,12 @@ import { createReadStream } from 'node:fs';
 import { chmod, copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type Alias, aliasIntoBootImage } from '../../formats/iso-alias.ts';
-import { CONTENTS_FILE, contentsChecksum, type IsoContents } from '../../formats/iso-contents.ts';
+import { CONTENTS_FILE, contentsChecksum, type IsoContents } from '#runtime/common/model/image/iso-contents.ts';
 import { writeFatImage } from '../../host/fat-image.ts';
 import { writeGrubImage } from '../../host/grub-image.ts';
 import { writeIso } from '../../host/xorriso.ts';
 import type { BootMenu } from '../../plan/boot-menu.ts';
+import type { MinimumRam } from '../../plan/minimum-ram.ts';
 import { renderMenu } from '../../render/menus.ts';
 import type { MediaContext } from './media-context.ts';
 
@@ -44,6 +45,7 @@ export interface MediumParts {
   readonly addons: string | undefined;
   /** The text of plumpos/config.json. */
   readonly config: string;
+  readonly minimumRamMB: MinimumRam;
   /** The text of packages/list, which is included for reference. */
   readonly list: string;
   /** Use Debian's signed shim and GRUB. Otherwise an unsigned GRUB is built, which is smaller. */
@@ -125,7 +127,7 @@ async function addBiosLoader(media: MediaContext, tree: TreeWriter, parts: Mediu
  */
 async function addUefiLoaders(media: MediaContext, tree: TreeWriter, parts: MediumParts): Promise<Alias[]> {
   await tree.text('boot/grub/grub.cfg', renderMenu('grub', parts.menu));
-  // Another GRUB, such as Ventoy's, reads this file when it boots the ISO as a file.
+  // The GRUB of a stick with several systems reads this file when it boots the ISO as a file.
   await tree.text('boot/grub/loopback.cfg', 'source /boot/grub/grub.cfg\n');
   // Debian's signed GRUB for CDs searches for this file if there is no configuration next to it.
   await tree.text('.disk/info', `PlumpOS ${parts.menu.version} ${parts.id}\n`);
@@ -168,13 +170,12 @@ async function addKernels(tree: TreeWriter, kernels: readonly MediumKernel[]): P
   }
 }
 
+/** There must be no ventoy.dat. With it, Ventoy adds none of its files, but its grub2 mode still starts one of them. */
 async function addSystem(tree: TreeWriter, parts: MediumParts): Promise<void> {
   await tree.copy('plumpos/root.squashfs', parts.root);
   if (parts.addons !== undefined) await tree.copy('plumpos/addons.squashfs', parts.addons);
   await tree.text('plumpos/config.json', parts.config);
   await tree.text('plumpos/id', `${parts.id}\n`);
-  // This file tells Ventoy that the initrd finds the ISO by itself, and must be left unchanged.
-  await tree.text('ventoy.dat', '');
   await tree.text('packages/list', parts.list);
 }
 

@@ -1,10 +1,12 @@
 // The build step that produces the ISO, the network boot files and the manifest from the finished parts.
 import { hash } from 'node:crypto';
+import { statSync } from 'node:fs';
 import { chmod, copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { VERSION } from '#runtime/common/base/version.ts';
 import { decodeJoinCode } from '#runtime/common/model/join-code.ts';
 import type { ImageConfig } from '#runtime/common/model/member/node-config.ts';
+import { withRoomForKey } from '#runtime/common/model/image/keyed-iso.ts';
 import { hashFolder } from '../../cache/hash-files.ts';
 import { readOrCreateKey } from '../../host/cluster-key.ts';
 import { noSecurityWarning } from '../../host/apt/debian-sources.ts';
@@ -12,11 +14,13 @@ import { run } from '../../host/exec.ts';
 import { passwordHash } from '../../host/password-hash.ts';
 import { HEAD_OUTPUTS, OUTPUTS } from '../../plan/arch.ts';
 import { makeBootMenu } from '../../plan/boot-menu.ts';
+import { minimumRam } from '../../plan/minimum-ram.ts';
 import { sealedConfig } from '../../plan/wifi-network.ts';
 import type { StepReport } from '../../progress/build-progress.ts';
 import { type BuildContext, made, stepName } from '../build-context.ts';
 import { describeContents } from '../records/describe-contents.ts';
 import { findBusybox } from '../find-busybox.ts';
+import { allPackages } from '../records/manifest-packages.ts';
 import { makeInitrd } from './make-initrd.ts';
 import { makeIso, type MediumKernel, type MediumParts } from './make-iso.ts';
 import { makePxe } from './make-pxe.ts';
@@ -48,7 +52,7 @@ export async function makeMedia(context: BuildContext, report: StepReport): Prom
     cpuLevel: plan.options['cpu-level'] ?? '',
     append: plan.options.append.join(' '),
     wifi: sealedWifi(context, key?.code) ?? '',
-    recipe: 9,
+    recipe: 10,
   };
   context.identity = hash('sha256', JSON.stringify(inputs));
   // The head's tree is not part of the id, because its newer CRIU changes with Debian's testing suite.
@@ -80,20 +84,31 @@ async function writeMedia(context: BuildContext, code: string | undefined, direc
     kernels,
     root: made(context, 'root'),
     addons: context.addons,
-    config: imageConfig(id, plan.options['no-key'] ? undefined : code, shell, sealedWifi(context, code)),
+    config: plan.options['no-key']
+      ? withRoomForKey(imageConfig(id, undefined, shell))
+      : imageConfig(id, code, shell, sealedWifi(context, code)),
+    minimumRamMB: minimumRam(plan.options.arch, loadedBytes(context, kernels)),
     list: plan.addons.list,
     secureBoot: !plan.options['no-secure-boot'],
   };
   const media = createMediaContext(context, path.join(work, 'media'));
   await mkdir(media.folder, { recursive: true });
-  await makeIso(media, parts, await describeContents(context, parts), path.join(directory, names.iso));
+  const packages = await allPackages(context, parts);
+  await makeIso(media, parts, await describeContents(context, parts, packages), path.join(directory, names.iso));
   await makePxe(media, { ...parts, config: pxeConfig(context, id, code, shell) }, path.join(directory, names.pxe));
   if (context.head !== undefined)
     for (const name of HEAD_OUTPUTS) await copyFile(path.join(context.head, name), path.join(directory, name));
   // A TFTP server reads as an unprivileged user. An ISO that contains the cluster secret must stay private.
   await run('chmod', ['-R', 'u=rwX,go=rX', path.join(directory, 'pxe')]);
   await chmod(path.join(directory, names.iso), code === undefined || plan.options['no-key'] ? 0o644 : 0o600);
-  await writeRecords(context, parts, path.join(media.folder, 'iso'), directory);
+  await writeRecords(context, parts, packages, path.join(media.folder, 'iso'), directory);
+}
+
+/** What a network boot loads with the largest kernel. */
+function loadedBytes(context: BuildContext, kernels: readonly MediumKernel[]): number {
+  const size = (file: string | undefined) => (file === undefined ? 0 : statSync(file).size);
+  const ofKernels = kernels.map(({ modules, initrd }) => size(modules) + size(initrd));
+  return size(context.root) + size(context.addons) + Math.max(...ofKernels);
 }
 
 function imageConfig(image: string, join: string | undefined, rootShell: string | undefined, wifi?: string): string {

@@ -1,11 +1,14 @@
 // Compiles the C programs with the GCC and musl of the tool tree.
-import { existsSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
+import { availableParallelism } from 'node:os';
 import path from 'node:path';
+import { shellWord } from '#runtime/common/base/shell-word.ts';
 import type { StepCache, StepResult } from '../../cache/step-cache.ts';
 import type { CrossTools } from '../../host/cross-tools.ts';
+import { run } from '../../host/exec.ts';
 import { findGcc } from '../../host/gcc.ts';
-import type { Tools } from '../../host/tool-tree.ts';
+import type { ToolCommand, Tools } from '../../host/tool-tree.ts';
 import {
   C_PROGRAMS,
   cInputs,
@@ -38,6 +41,9 @@ const LINK_FLAGS = ['--gc-sections', '--build-id=none', '-z', 'noexecstack', '-z
 /** musl's rcrt1.o relocates such a program, so it gets a random address without a dynamic loader. */
 const STATIC_PIE = ['-static', '-pie', '--no-dynamic-linker', '-z', 'text'];
 
+/** A shell starts the compiler for this many files, because each start from Node.js takes a tenth as long as a file. */
+const BATCH_FILES = 8;
+
 /** Shared libraries get no stack protector, because its failure handler is in the C library. */
 const LIBRARY_FLAGS = ['-fPIC', '-fno-stack-protector'];
 
@@ -46,7 +52,12 @@ const LIBRARY_FLAGS = ['-fPIC', '-fno-stack-protector'];
  * directly, because the gcc driver would start them without the tool tree's loader and libraries.
  * @returns the directory that contains the programs.
  */
-export async function compileNative(cache: StepCache, tools: Tools, root: string): Promise<StepResult> {
+export async function compileNative(
+  cache: StepCache,
+  tools: Tools,
+  root: string,
+  signal?: AbortSignal,
+): Promise<StepResult> {
   const toolchain = [findGcc(tools).libraryPackage, 'binutils', 'musl-dev', 'linux-libc-dev'];
   const versions = [...toolchain, ...Object.keys(STATIC_LIBRARIES)].map(
     (name) => tools.packages.find((pkg) => pkg.name === name)?.version ?? '',
@@ -57,7 +68,8 @@ export async function compileNative(cache: StepCache, tools: Tools, root: string
     flags: [...CC1_FLAGS, ...LIBRARY_FLAGS, ...LINK_FLAGS, ...STATIC_PIE],
   };
   return cache.result('native', inputs, async (directory) => {
-    for (const name of C_PROGRAMS) await compileProgram(tools, root, name, directory);
+    await compileObjects(tools, root, directory, signal);
+    for (const name of C_PROGRAMS) await linkProgram(tools, root, name, directory);
     await removeHidden(directory);
   });
 }
@@ -80,20 +92,52 @@ export async function compileNativeI586(cache: StepCache, cross: CrossTools, roo
   });
 }
 
-async function compileProgram(tools: Tools, root: string, name: CProgram, out: string): Promise<void> {
-  const library = isLibrary(name);
-  const flags = [...CC1_FLAGS, ...(library ? LIBRARY_FLAGS : ['-fPIE']), ...includes(tools), ...PREPROCESSOR_FLAGS];
-  const objects: string[] = [];
-  for (const source of sourcesOf(root, name)) {
-    const stem = path.join(out, `.${library ? 'library' : 'program'}-${source.replaceAll('/', '-')}`);
-    objects.push(`${stem}.o`);
-    // An earlier program may have compiled the shared code.
-    if (existsSync(`${stem}.o`)) continue;
-    // Compile with relative paths, so that no path of this machine ends up in the program.
-    await tools.run(findGcc(tools).cc1, [...flags, '-o', `${stem}.s`, source], { cwd: root });
-    await tools.run('as', ['--64', '-o', `${stem}.o`, `${stem}.s`], { cwd: out });
-  }
-  await (library ? linkLibrary : link)(tools, objects, path.join(out, name));
+/** The objects of the shared code serve all programs. Libraries have their own, because their flags differ. */
+function objectOf(name: CProgram, source: string, out: string): string {
+  return path.join(out, `.${isLibrary(name) ? 'library' : 'program'}-${source.replaceAll('/', '-')}.o`);
+}
+
+/** Compiles on all CPUs. After a failure it starts no further batch, and waits for those that it has started. */
+async function compileObjects(tools: Tools, root: string, out: string, signal?: AbortSignal): Promise<void> {
+  const commands = new Map(
+    C_PROGRAMS.flatMap((name) =>
+      sourcesOf(root, name).map((source) => [objectOf(name, source, out), { name, source }] as const),
+    ),
+  );
+  const errors: unknown[] = [];
+  const pending = [...commands];
+  const work = async () => {
+    while (pending.length > 0 && errors.length === 0) {
+      const input = compileScript(tools, pending.splice(0, BATCH_FILES));
+      await run('sh', ['-e'], { cwd: root, input, ...(signal && { cancelSignal: signal }) }).catch((error: unknown) =>
+        errors.push(error),
+      );
+    }
+  };
+  await Promise.all(Array.from({ length: availableParallelism() }, work));
+  if (errors.length > 0) throw errors[0];
+}
+
+/** The paths of the sources are relative, so that no path of this machine ends up in a program. */
+function compileScript(
+  tools: Tools,
+  files: readonly (readonly [string, { name: CProgram; source: string }])[],
+): string {
+  const line = ({ file, args }: ToolCommand, more: readonly string[]) =>
+    `${[file, ...args, ...more].map(shellWord).join(' ')}\n`;
+  const cc1 = tools.command(findGcc(tools).cc1);
+  const assembler = tools.command('as');
+  const common = [...includes(tools), ...PREPROCESSOR_FLAGS];
+  const lines = files.flatMap(([object, { name, source }]) => {
+    const flags = [...CC1_FLAGS, ...(isLibrary(name) ? LIBRARY_FLAGS : ['-fPIE']), ...common];
+    return [line(cc1, [...flags, '-o', `${object}.s`, source]), line(assembler, ['--64', '-o', object, `${object}.s`])];
+  });
+  return lines.join('');
+}
+
+async function linkProgram(tools: Tools, root: string, name: CProgram, out: string): Promise<void> {
+  const objects = sourcesOf(root, name).map((source) => objectOf(name, source, out));
+  await (isLibrary(name) ? linkLibrary : link)(tools, objects, path.join(out, name));
   await tools.run('strip', [path.join(out, name)]);
 }
 

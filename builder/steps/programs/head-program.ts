@@ -11,6 +11,9 @@ import { type UnpackedPackage, unpackPackages } from '../unpack-packages.ts';
 /** Where `plumpos join` installs a head's tree. Its programs refer to their loader and libraries by this path. */
 export const INSTALL_DIRECTORY = '/usr/lib/plumpos';
 
+/** The other dependencies serve to install a package. GCC's libraries have their licence in gcc-N-base. */
+const MAY_HAVE_LIBRARIES = /^(lib|zlib|gcc-\d+-base$)/;
+
 /** The program with everything that it needs to run on any member. */
 export interface HeadProgram {
   readonly program: string;
@@ -29,7 +32,8 @@ export async function unpackHeadProgram(
   owner: string,
   name: string,
 ): Promise<HeadProgram> {
-  const all = await unpackPackages(cache, apt, await apt.closure([owner]));
+  const wanted = (await apt.closure([owner])).filter((deb) => deb.name === owner || MAY_HAVE_LIBRARIES.test(deb.name));
+  const all = await unpackPackages(cache, apt, wanted);
   const program = findFile(all, `usr/sbin/${name}`) ?? findFile(all, `usr/bin/${name}`);
   if (program === undefined) throw new PlumpError('PLUMP_PACKAGE', `the package ${owner} contains no program ${name}`);
   const libraries = await selectLibraries([program], all);

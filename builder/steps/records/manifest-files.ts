@@ -6,7 +6,7 @@ import path from 'node:path';
 import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { ManifestFile } from '#runtime/common/model/manifest.ts';
 import { hashFile } from '../../cache/hash-files.ts';
-import { openIso } from '../../formats/iso.ts';
+import { openIso } from '#runtime/common/model/image/iso.ts';
 import { readAt } from '../../host/read-at.ts';
 import { type BuildContext, made } from '../build-context.ts';
 import type { KernelPart } from '../build-context.ts';

@@ -2,15 +2,14 @@
 import { globSync } from 'node:fs';
 import { stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { Manifest, ManifestFile } from '#runtime/common/model/manifest.ts';
+import type { Manifest, ManifestFile, ManifestPackage } from '#runtime/common/model/manifest.ts';
 import { hashFile } from '../../cache/hash-files.ts';
-import { MIN_RAM_BY_ARCH, OUTPUTS } from '../../plan/arch.ts';
+import { OUTPUTS } from '../../plan/arch.ts';
 import { renderSbom } from '../../render/sbom.ts';
 import { type BuildContext, made } from '../build-context.ts';
 import type { HeadProgram } from '../programs/head-program.ts';
 import type { MediumParts } from '../media/make-iso.ts';
 import { mediumFiles, nodeFiles } from './manifest-files.ts';
-import { allPackages } from './manifest-packages.ts';
 import { NEWER_CRIU_SUITE } from '../programs/newer-criu.ts';
 import { debianPackage } from './source-packages.ts';
 
@@ -18,6 +17,7 @@ import { debianPackage } from './source-packages.ts';
 export async function writeRecords(
   context: BuildContext,
   parts: MediumParts,
+  packages: readonly ManifestPackage[],
   tree: string,
   directory: string,
 ): Promise<void> {
@@ -34,8 +34,8 @@ export async function writeRecords(
     secureBoot: parts.secureBoot,
     kernels: made(context, 'kernels').map(({ name, release, form }) => ({ name, release, form })),
     sizes: await partSizes(parts, path.join(directory, names.iso)),
-    minimumRamMB: MIN_RAM_BY_ARCH[arch],
-    packages: await allPackages(context, parts),
+    minimumRamMB: parts.minimumRamMB,
+    packages,
     ...(await headRecords(context)),
     files: [
       ...(await nodeFiles(context)),

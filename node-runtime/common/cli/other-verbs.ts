@@ -5,6 +5,7 @@ export const WORKSTATION_VERBS = [
   'build',
   'package',
   ...['add', 'list', 'remove'].map((verb) => `package ${verb}`),
+  'release',
   'inspect',
   'boot',
   'lab',

@@ -149,9 +149,9 @@ async function stops(t: ExecutionContext, place: Workplace, args: readonly strin
 
 /** The slow steps that a user may interrupt: the step that is missing from the cache, and the title before it. */
 const STOPS = [
-  ['while a kernel is unpacked', 'kernel', 'Fetching the tools'],
+  ['while a kernel is unpacked', 'kernel', 'Stripping Node.js'],
   ['while the root is packed', 'root', 'Merging add-ons and overlay'],
-  ['while the media are written', 'media', 'Packing the tree of a head'],
+  ['while the media are written', 'media', 'Packing the root file system'],
 ] as const;
 
 for (const [when, missing, after] of STOPS) {

@@ -5,7 +5,7 @@ import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { hash } from 'node:crypto';
 import { stripVTControlCharacters } from 'node:util';
 import test from 'ava';
-import { openIso } from '#builder/formats/iso.ts';
+import { openIso } from '#runtime/common/model/image/iso.ts';
 import { readAt } from '#builder/host/read-at.ts';
 import { run } from '#builder/host/exec.ts';
 import { openTools } from '#builder/host/open-tools.ts';

@@ -22,7 +22,13 @@ for (const style of ['moving', 'plain', 'json'] as const)
     const io = { env: {}, cwd: '/', interactive: false, terminal: false, signal: new AbortController().signal };
     const recordingIo = { ...io, out: () => {}, err: (line: string) => void err.push(line) };
     await t.throwsAsync(
-      runSteps(STEPS, style, recordingIo, (line) => void log.push(line)),
+      runSteps(
+        STEPS,
+        style,
+        recordingIo,
+        (line) => void log.push(line),
+        () => {},
+      ),
       { message: /the disk is gone/ },
     );
     t.deepEqual(

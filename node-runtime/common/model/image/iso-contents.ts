@@ -1,6 +1,6 @@
 // The file contents.json on an ISO, which says what the image contains and has the checksum of each file.
 import { createHash } from 'node:crypto';
-import { boolean, type Decoded, integer, list, object, optional, text } from '#runtime/common/base/decoder.ts';
+import { boolean, type Decoded, integer, list, object, optional, text } from '../../base/decoder.ts';
 
 export const CONTENTS_FILE = 'contents.json';
 
