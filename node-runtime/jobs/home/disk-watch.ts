@@ -3,6 +3,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import { messageOf } from '../../common/base/errors.ts';
 import type { Log } from '../../common/base/log.ts';
 import { pollAfter } from '../../common/base/paced-polls.ts';
+import { isRuntimeState } from '../../common/model/runtime-state.ts';
 import type { MountEntry } from '../../system/linux/files/mount-table.ts';
 
 export interface DiskWatchDeps {
@@ -19,7 +20,7 @@ const POLL_INTERVAL_MS = 1000;
 
 /** Whether this is a block device's mount, and not one of the bind mounts below /run that jobs use. */
 function isDisk({ path, source }: MountEntry): boolean {
-  return source.startsWith('/dev/') && !path.startsWith('/run/');
+  return source.startsWith('/dev/') && !isRuntimeState(path);
 }
 
 /**

@@ -45,6 +45,19 @@ test.serial('a job stays where it is if a mapping holds a lock on its shared mem
   t.regex(output, /cantmove: a mapping may hold a lock on \/dev\/shm\/f that cannot be passed on.*checked$/s);
 });
 
+test.serial('a job sees a disk below /run/media wherever it runs, and nothing else of /run', async (t) => {
+  const disk = '/run/media/alice/DATA';
+  await lab.on('head', 'sh', '-ec', `mkdir -p ${disk}; mount -t tmpfs -o uid=$(id -u alice),mode=700 disk ${disk}`);
+  t.teardown(() => lab.on('head', 'sh', '-c', `umount -l ${disk}; rm -r /run/media`));
+  const script = `exec 2>&1; seq 3 >${disk}/a.csv; top=$PWD; cd ${disk}
+plumpos run --on n1 sh -c 'exec 3<a.csv; touch started; until [ -e go ]; do sleep 0.05; done; cat <&3 >b.csv; ls /run' & job=$!
+until [ -e started ] || ! kill -0 $job; do sleep 0.05; done
+for member in n2 head n1; do plumpos migrate $job $member >/dev/null; done
+touch go; wait $job; cat b.csv; cd $top
+plumpos run --on n2 sh -c 'echo ${disk}/*.csv'`;
+  t.is(await userShell(lab, 'runtimes/media')(script), `media\n1\n2\n3\n${disk}/a.csv ${disk}/b.csv`);
+});
+
 for (const where of ['on a node', 'at home']) {
   test.serial(`a job that was saved ${where} takes the lock of its mapping again`, async (t) => {
     const probe = `${PROGRAM} probe bsd ${LOCKED}`;

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { EXIT, PlumpError } from '../../../common/base/errors.ts';
 import { isWithin } from '../../../common/base/is-within.ts';
 import { defineVerb } from '../../../common/cli/verb.ts';
+import { isRuntimeState } from '../../../common/model/runtime-state.ts';
 import { type AgentClient, agentClient } from '../../client/agent-client.ts';
 import { SYSTEM_DIRECTORIES } from '../../../common/model/mfs.ts';
 import { tableText } from '../../../common/terminal/table.ts';
@@ -87,7 +88,8 @@ function servable(name: string): string {
   if (!existsSync(name) || !statSync(name).isDirectory()) throw refuse(`${name} is not a directory`);
   const directory = realpathSync(name);
   const top = SYSTEM_DIRECTORIES.find((system) => isWithin(directory, system));
-  if (top !== undefined) throw refuse(`${name} is in ${top}, which no job gets from its home`);
+  if (top !== undefined && (top !== '/run' || isRuntimeState(directory)))
+    throw refuse(`${name} is in ${top}, which no job gets from its home`);
   return directory;
 }
 

@@ -151,3 +151,27 @@ test('an unmounted disk becomes an empty directory, or is gone if its mount poin
   const later = mountsNow(now, () => 'served');
   t.deepEqual(later, now, 'a dropped mount does not come back');
 });
+
+test('disks below /run/media are served like any other, and the rest of /run stays closed', (t) => {
+  const disks = ['A ext4', 'B exfat', 'C fuseblk'].map((disk, i) => {
+    const [label, type] = disk.split(' ');
+    return `${50 + i} 27 8:${70 + i} / /run/media/alice/${label} rw - ${type} /dev/sd${label} rw`;
+  });
+  const mounts = parseMounts([MOUNTINFO, ...disks].join('\n'));
+  const inRun = (some) => some.map(({ path }) => path).filter((path) => path.startsWith('/run'));
+  const { followed, unfollowed } = chooseMounts(mounts);
+  t.deepEqual(inRun(followed), ['/run/media/alice/A', '/run/media/alice/B']);
+  t.true(followed.every(({ remote }) => remote === undefined));
+  t.like(
+    emptyMounts(unfollowed).filter(({ path }) => path.startsWith('/run')),
+    [{ path: '/run', empty: true, automounts: true }],
+  );
+  const touched = touchedMounts(unfollowed, [
+    '/run/media/alice/A/x',
+    '/run/media/alice/C/x',
+    '/run/user/1000/bus',
+    '/run/x',
+  ]);
+  t.deepEqual(inRun(touched), ['/run/media/alice/C', '/run/user/1000', '/run']);
+  t.is(inRun(chooseMounts(mounts, ['/run/media/alice/C']).followed).at(-1), '/run/media/alice/C');
+});
