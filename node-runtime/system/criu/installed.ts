@@ -1,5 +1,6 @@
 // Finds the CRIU binaries of this member.
 import { existsSync, statSync } from 'node:fs';
+import { PROGRAM_TREE } from '../linux/process/program-tree.ts';
 import type { RunCommand } from '../linux/process/run-command.ts';
 import { NEWER_CRIU_DIRECTORY } from '../../common/model/criu-versions.ts';
 
@@ -13,8 +14,8 @@ export interface InstalledCriu {
 
 /** This file exists only with CONFIG_CHECKPOINT_RESTORE, without which CRIU cannot work. */
 const KERNEL_SUPPORT = '/proc/sys/kernel/ns_last_pid';
-const NEWER = `/usr/lib/plumpos/${NEWER_CRIU_DIRECTORY}/criu`;
-const PROGRAMS = { node: ['/usr/sbin/criu', NEWER], head: ['/usr/lib/plumpos/bin/criu', NEWER] } as const;
+const NEWER = `${PROGRAM_TREE}/${NEWER_CRIU_DIRECTORY}/criu`;
+const PROGRAMS = { node: ['/usr/sbin/criu', NEWER], head: [`${PROGRAM_TREE}/bin/criu`, NEWER] } as const;
 const VERSION_TIMEOUT_MS = 120_000;
 
 /** Returns the binaries in order of preference. The one that every member has comes first. */

@@ -13,6 +13,7 @@ import { writeDurably } from '../../system/linux/files/durable.ts';
 import {
   type HeadLink,
   headLinks,
+  LOCAL,
   makeLinks,
   missingDirectories,
   removeEmptyDirectories,
@@ -27,6 +28,7 @@ import {
   removeStagedTrees,
   stageHeadTree,
 } from './head-tree.ts';
+import { isReadOnly } from './relocate-tree.ts';
 import { removeDirectory } from './remove-directory.ts';
 import { restoreLabels } from './selinux.ts';
 
@@ -37,6 +39,7 @@ const LINK_TARGETS = {
   completion: path.join(HEAD_TREE, COMPLETION),
   manPage: path.join(HEAD_TREE, MAN_PAGE),
 };
+const PROFILE = '/etc/profile.d/plumpos.sh';
 const RECORD = path.join(PATHS.headState, 'installed.json');
 const SECRET = path.join(PATHS.headState, 'secret');
 const NAMESPACE = '/run/netns/plumpos';
@@ -161,7 +164,7 @@ export async function prepareHead(
   units: { readonly keepsEdits: boolean },
   say: (line: string) => void,
 ): Promise<void> {
-  const links = isPackaged() ? linksBesidePackage(names) : headLinks(names, LINK_TARGETS);
+  const links = isPackaged() ? linksBesidePackage(names) : linksOfTree(names, say);
   const files = links.map(({ at }) => at);
   // The record comes first, so that an interruption leaves no link that `leave` does not know.
   addToRecord({ links: files, folders: missingDirectories(files) });
@@ -176,6 +179,17 @@ export async function prepareHead(
 
 async function installService(units: { readonly keepsEdits: boolean }, say: (line: string) => void): Promise<void> {
   addToRecord({ links: [], folders: await headService().install(units, say) });
+}
+
+/** If /usr/local is read-only, the links go into the tree, and login shells get their directory in PATH. */
+function linksOfTree(names: readonly string[], say: (line: string) => void): HeadLink[] {
+  if (!isReadOnly(LOCAL)) return headLinks(names, LINK_TARGETS);
+  const local = path.join(HEAD_TREE, 'share/local');
+  const profile = { at: PROFILE, to: path.join(HEAD_TREE, 'share/profile.sh') };
+  writeFileSync(profile.to, `PATH="$PATH:${local}/bin"\n`);
+  say(`${LOCAL} is read-only, so the commands are in ${local}/bin, which is in PATH from your next login`);
+  say(`with sudo, name the whole path: sudo ${LINK_TARGETS.program} …`);
+  return [...headLinks(names, LINK_TARGETS, local), ...(existsSync(PROFILE) ? [] : [profile])];
 }
 
 /**

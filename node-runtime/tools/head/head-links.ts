@@ -9,7 +9,7 @@ export interface HeadLink {
 }
 
 /** PATH, bash-completion and man all search below this prefix, for every user. */
-const LOCAL = '/usr/local';
+export const LOCAL = '/usr/local';
 const COMPLETIONS = 'share/bash-completion/completions';
 const MAN_PAGE = 'share/man/man1/plumpos.1';
 

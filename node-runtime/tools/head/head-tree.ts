@@ -2,7 +2,7 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { cpSync, createReadStream, existsSync, globSync, lstatSync, mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, createReadStream, existsSync, globSync, lstatSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createZstdDecompress } from 'node:zlib';
@@ -10,9 +10,10 @@ import { PlumpError } from '../../common/base/errors.ts';
 import { pathsFrom, findUntrustedPath } from '../../common/base/trusted-path.ts';
 import { PATHS } from '../../common/model/paths.ts';
 import { flush, swapIn } from '../../system/linux/files/durable.ts';
+import { chooseTree, relocateTree } from './relocate-tree.ts';
 
 /** The tree's programs find their loader and libraries below this directory by absolute path. */
-export const HEAD_TREE = '/usr/lib/plumpos';
+export const HEAD_TREE = chooseTree();
 
 const REQUIRED_FILES = ['agent.cjs', 'tools.cjs', 'bin/node'];
 const REBUILD_HINT = "build it again with './plumpos build'";
@@ -67,6 +68,7 @@ function archiveIn(directory: string): string {
 
 /** Unpacks or copies the tree, owned by root, and checks it. The target is not touched. */
 export async function stageHeadTree(source: HeadTreeSource, target: string = HEAD_TREE): Promise<StagedTree> {
+  mkdirSync(path.dirname(target), { recursive: true });
   const staging = mkdtempSync(`${target}.new-`);
   const tree = path.join(staging, 'plumpos');
   const remove = () => rmSync(staging, { recursive: true, force: true });
@@ -78,6 +80,7 @@ export async function stageHeadTree(source: HeadTreeSource, target: string = HEA
       const name = 'archive' in source ? source.archive : source.directory;
       throw new PlumpError('PLUMP_INPUT', `${name} holds no ${missing}`, { hint: REBUILD_HINT });
     }
+    relocateTree(tree, target);
     // The user who unpacked the source may have had a restrictive umask.
     execFileSync('chmod', ['-R', 'go+rX', tree]);
   } catch (error) {

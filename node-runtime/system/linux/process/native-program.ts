@@ -1,10 +1,11 @@
 // The paths of PlumpOS's own C programs.
 import { existsSync } from 'node:fs';
+import { PROGRAM_TREE } from './program-tree.ts';
 
 /** On a head the programs are in `bin` of its tree. On a node they are next to the agent. */
 function nativeProgram(name: string): string {
-  const onHead = `/usr/lib/plumpos/bin/${name}`;
-  return existsSync(onHead) ? onHead : `/usr/lib/plumpos/${name}`;
+  const onHead = `${PROGRAM_TREE}/bin/${name}`;
+  return existsSync(onHead) ? onHead : `${PROGRAM_TREE}/${name}`;
 }
 
 export const SHIM = nativeProgram('shim');
