@@ -16,7 +16,8 @@ export function readSensors(sysfs: string = '/sys/class'): Sensor[] {
       const inputs = entries(chip).filter((file) => /\/temp\d+_input$/.test(file));
       // The first sensor stands for the package. Reading the others would wake every core.
       const wanted = inputs.includes(`${chip}/temp1_input`) ? [`${chip}/temp1_input`] : inputs;
-      return wanted.flatMap((input) => sensor(true, input, input.replace(/input$/, 'crit')));
+      // A CPU only throttles at its own limit, where some laptops work for hours. ACPI's limit switches the PC off.
+      return wanted.flatMap((input) => sensor(true, input, undefined));
     });
   // The zones also appear in hwmon, but without their limits.
   const zones = entries(path.join(sysfs, 'thermal'))

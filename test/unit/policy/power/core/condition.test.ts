@@ -52,9 +52,20 @@ test('sensors that are not connected, impossible limits and disks are ignored', 
     'hwmon/hwmon2': { name: 'nvme', temp1_input: 84_000, temp1_crit: 85_000 },
   });
   t.deepEqual(readSensors(directory), [
-    { isCpu: true, celsius: 55, criticalC: 100 },
+    { isCpu: true, celsius: 55, criticalC: undefined },
     { isCpu: false, celsius: 41, criticalC: undefined },
   ]);
+});
+
+test("a laptop that throttles is limited only by ACPI's critical temperature", (t) => {
+  const directory = sysfs(t, {
+    'thermal/zone0': { type: 'acpitz', temp: 96_000, trip_point_0_type: 'critical', trip_point_0_temp: 128_000 },
+    'hwmon/hwmon1': { name: 'coretemp', temp1_input: 96_000, temp1_crit: 100_000 },
+  });
+  t.deepEqual(
+    readSensors(directory).map(({ criticalC }) => criticalC),
+    [undefined, 128],
+  );
 });
 
 test('a hot member keeps its guests, and takes new ones only when it has cooled by a margin', (t) => {
