@@ -69,3 +69,11 @@ test('a PC that has only Wi-Fi says so on its screen', async (t) => {
     t.regex(await screenWith(vm, /this PC has only Wi-Fi/), /USB Ethernet adapter[^]*--wifi SSID/);
   });
 });
+
+test('a PC without a watchdog chip gets the one of the kernel', async (t) => {
+  await withBoot(t, {}, async ({ boot: { watch }, sh }) => {
+    await watch.until('joined', late());
+    await sh('until grep -qsx active /sys/class/watchdog/watchdog0/state; do sleep 1; done');
+    t.is(await sh('cat /sys/class/watchdog/watchdog0/identity'), 'Software Watchdog');
+  });
+});
