@@ -71,7 +71,7 @@ test.serial('without an address, join and status print the commands that make it
   await problems(/eth0 has a cable but no IPv4 address/);
   const status = await typed('plumpos status');
   await paste(status, 'sudo nmcli');
-  t.is(await paste(status, 'sudo ufw'), 'sudo ufw allow in on eth0 proto udp to any port 1900,7904');
+  t.is(await paste(status, 'sudo ufw'), 'sudo ufw allow in on eth0 proto udp to any port 1900,7900,7904');
   await problems(/packet filter|no IPv4 address/, false);
   await lab.until(
     () => typed('plumpos status'),

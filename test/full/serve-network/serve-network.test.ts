@@ -20,7 +20,10 @@ test('one printed command lets a PC boot and be admitted through two firewalls',
   await room.shell(`${firewall('first')}; ${firewall('second')}`);
   const closed = room.plumpos(SERVE);
   await closed.prints(SERVING);
-  t.regex(closed.output.text, /drops UDP ports 67, 69, 1900, 4011, 7904, 7912, 7913, 7914 and TCP port 7911 on eth0/);
+  t.regex(
+    closed.output.text,
+    /drops UDP ports 67, 69, 1900, 4011, 7900, 7904, 7912, 7913, 7914 and TCP port 7911 on eth0/,
+  );
   t.is(commandIn((await room.plumpos(['admit', '--all', '--key', 'cluster.key']).ended).text).split('&&').length, 2);
   closed.child.kill('SIGINT');
   await room.shell(commandIn((await closed.ended).text));

@@ -31,9 +31,9 @@ export interface LanPorts {
   readonly tcp: readonly number[];
 }
 
-/** The ports that must be reachable on the LAN. `wireguard` is the bound port, or 0 or undefined before binding. */
+/** The ports to open on the LAN. `wireguard` is the bound port, or 0 or undefined before binding. */
 export function lanPorts(wireguard: number | undefined): LanPorts {
-  return { udp: [PORTS.ssdp, wireguard || PORTS.wireguard], tcp: [] };
+  return { udp: [PORTS.ssdp, PORTS.direct, wireguard || PORTS.wireguard], tcp: [] };
 }
 
 /** TCP, overlay only: the servers of homefs. */

@@ -1,8 +1,9 @@
 // Reads this machine's firewall rules, and suggests the command that opens the cluster's ports.
 import { existsSync } from 'node:fs';
 import { shellWord } from '../../../common/base/shell-word.ts';
+import { PROGRAM_TREE } from '../../../system/linux/process/program-tree.ts';
 import { runCommand, type RunCommand } from '../../../system/linux/process/run-command.ts';
-import type { LanPorts } from '../../../common/model/net/ports.ts';
+import { type LanPorts, PORTS } from '../../../common/model/net/ports.ts';
 import { likelyNics } from '../../nic/linux/likely-nics.ts';
 import { type Chain, closes, type Rule, type Ruleset } from './firewall-rules.ts';
 
@@ -15,7 +16,7 @@ export interface Blocking {
 }
 
 /** The nft that a head's installation includes. The machine itself may have none. */
-const OWN_NFT = '/usr/lib/plumpos/bin/nft';
+const OWN_NFT = `${PROGRAM_TREE}/bin/nft`;
 const RUN_OPTIONS = { timeoutMs: 5000 };
 const PROTOCOLS = ['udp', 'tcp'] as const;
 
@@ -46,7 +47,9 @@ function findBlocking(ruleset: Ruleset, ports: LanPorts, nic: string): Blocking 
   const closed = (chains: readonly Chain[], protocol: keyof LanPorts) =>
     ports[protocol].filter((port) => chains.some((chain) => closes(chain, { nic, protocol, port }, ruleset)));
   const blocking = inputs.filter((chain) => PROTOCOLS.some((protocol) => closed([chain], protocol).length > 0));
-  if (blocking.length === 0) return undefined;
+  // Members on one network do without direct calls, so that port is opened with the others but is no fault by itself.
+  if (PROTOCOLS.every((protocol) => closed(blocking, protocol).every((port) => port === PORTS.direct)))
+    return undefined;
   const where = blocking.map(({ table, name }) => `${table} ${name}`).join(', ');
   const what = byProtocol({ udp: closed(blocking, 'udp'), tcp: closed(blocking, 'tcp') }).map(
     ([protocol, list]) => `${protocol.toUpperCase()} port${list.length > 1 ? 's' : ''} ${list.join(', ')}`,

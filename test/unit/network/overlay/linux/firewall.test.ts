@@ -1,6 +1,6 @@
 // Tests the analysis of nftables rulesets as iptables, ufw, firewalld and nft write them.
 import test from 'ava';
-import type { LanPorts } from '#runtime/common/model/net/ports.ts';
+import { type LanPorts, lanPorts } from '#runtime/common/model/net/ports.ts';
 import { blockingFirewall, examineFirewall } from '#runtime/network/overlay/linux/firewall.ts';
 
 const PORTS = { udp: [1900, 7904], tcp: [] };
@@ -190,4 +190,10 @@ test('the ports and states that older versions of iptables hide from nft are rea
   const line = (ports: string) => `-A INPUT -p udp -m udp ${ports} -m conntrack --ctstate NEW -j ACCEPT`;
   t.not(await analyse(items, line('--sport 67 --dport 68')), undefined);
   t.is(await analyse(items, line('--dport 1900:7904')), undefined);
+});
+
+test('the command also opens the port of direct calls, but a head that lacks only that one is not blocked', async (t) => {
+  const ports = lanPorts(undefined);
+  t.regex((await analyse(iptables(), saved('1'), ports))?.command ?? '', /--dports 1900,7900,7904 /);
+  t.is(await analyse(iptables(multiport), saved('1900,7904'), ports), undefined);
 });
