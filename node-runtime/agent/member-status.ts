@@ -131,7 +131,7 @@ export function microcodeChecks(members: readonly Pick<NodeView, 'name' | 'kind'
   const [first, ...more] = withTsx.filter(({ cpuFlags }) => updated.has(others(cpuFlags)));
   if (first === undefined) return [];
   const names = more.length === 0 ? first.name : `${first.name} and ${more.length} more`;
-  const text = `the microcode of ${names} seems old: otherwise equal CPUs lack its TSX. To update it: ./plumpos build --firmware`;
+  const text = `the microcode of ${names} seems old: otherwise equal CPUs lack its TSX. An image updates it if it is built with --firmware`;
   return [{ name: 'cpus', ok: true, text }];
 }
 
@@ -143,8 +143,7 @@ function clockCheck(clock: Clock): Check {
 
 function wifiAdvice(nics: UnusableNics, { wifi }: NodeConfig): string | undefined {
   if (nics.hasUnusedWifi?.() !== true) return undefined;
-  const remedy =
-    wifi === undefined ? "build the image with './plumpos build --wifi SSID'" : 'use a supported Wi-Fi adapter';
+  const remedy = wifi === undefined ? 'boot an image that was built with --wifi SSID' : 'use a supported Wi-Fi adapter';
   return `plug in a USB Ethernet adapter, or ${remedy}`;
 }
 

@@ -53,6 +53,6 @@ export const MISSING_METHODS =
 /** The layer itself, and the code that never runs on it because it serves heads, migrations or browsers. */
 export const NOT_ON_THE_ENGINE = names(`common/base/free-now.ts system/engine/** system/linux/files/durable.ts
   network/rpc/compressed-stream.ts tools/head/** tools/serve/** tools/web/** tools/client/store/** package-hook.ts
-  tools/commands/cluster/installed-agent.ts tools/commands/sweeps/** tools/commands/slurm/**`).map(
+  tools/commands/cluster/{installed-agent,key-write,resolve-peers}.ts tools/commands/sweeps/** tools/commands/slurm/**`).map(
   (pattern) => `node-runtime/${pattern}`,
 );

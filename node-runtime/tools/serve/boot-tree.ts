@@ -32,7 +32,7 @@ export class BootTree implements Disposable {
     const missing = ['', ...REQUIRED].map((name) => path.join(directory, name)).find((file) => !existsSync(file));
     if (missing !== undefined)
       throw new PlumpError('PLUMP_INPUT', `there is no ${missing}`, {
-        hint: "run './plumpos build' first, and serve from the same directory or pass --from DIR",
+        hint: "serve in the directory of a build, or unpack a release's files with 'tar -xf pxe.tar' first; --from DIR names another directory",
       });
     const entries = readdirSync(directory, { recursive: true, withFileTypes: true });
     if (entries.length > MAX_FILES) throw new PlumpError('PLUMP_INPUT', `${directory} has over ${MAX_FILES} files`);

@@ -60,5 +60,5 @@ async function unpack(archive: string): Promise<string> {
 }
 
 function staleBuild(problem: string): PlumpError {
-  return new PlumpError('PLUMP_INPUT', problem, { hint: "run './plumpos build' again" });
+  return new PlumpError('PLUMP_INPUT', problem, { hint: 'serve from the directory of a current build or release' });
 }

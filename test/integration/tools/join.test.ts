@@ -141,3 +141,18 @@ cat /tmp/labelled`);
   );
   t.regex(err, /not tested with SELinux/);
 });
+
+test('join creates a key only when it is asked for a new cluster, and never beside an existing one', async (t) => {
+  const { code, out, err } = await inOwnRoot(`${BUILT}
+plumpos join </dev/null || echo "without $?"
+cp other.key cluster.key
+plumpos join --new-cluster || echo "beside $?"
+pc | diff /tmp/before - && echo 'changed nothing'
+rm cluster.key
+plumpos join --new-cluster
+plumpos key show | cmp -s - other.key || echo "key $(plumpos key show | wc -l)"
+plumpos leave`);
+  t.is(code, 0, err);
+  t.regex(out, /^without 78\nbeside 78\nchanged nothing\njoined as pc.*\nkey 1$/m);
+  t.regex(err, /start a cluster with --new-cluster[^]*is the key of a cluster already[^]*plumpos key write/);
+});

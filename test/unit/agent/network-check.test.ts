@@ -37,7 +37,7 @@ for (const [what, nics, ok, text] of [
 test('a node that has TSX and otherwise equals another member is said to have old microcode', (t) => {
   const member = (name: string, ...cpuFlags: string[]) => ({ name, kind: 'node', state: 'alive', cpuFlags }) as const;
   const old = member('n1', 'avx2', 'hle', 'rtm');
-  t.regex(microcodeChecks([old, member('n2', 'avx2')])[0]?.text ?? '', /^the microcode of n1 .*build --firmware$/);
+  t.regex(microcodeChecks([old, member('n2', 'avx2')])[0]?.text ?? '', /^the microcode of n1 .*built with --firmware$/);
   t.deepEqual(microcodeChecks([old, member('n2', 'avx')]), []);
   t.deepEqual(microcodeChecks([old, { ...old, name: 'n2' }]), []);
 });

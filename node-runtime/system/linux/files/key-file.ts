@@ -11,9 +11,11 @@ export function readKeyFile(file: string): Uint8Array {
   try {
     text = readFileSync(file, 'latin1');
   } catch (cause) {
-    const missing = (cause as NodeJS.ErrnoException).code === 'ENOENT';
-    throw new PlumpError('PLUMP_KEY', missing ? `there is no key file ${file}` : `${file}: ${messageOf(cause)}`, {
+    const { code } = cause as NodeJS.ErrnoException;
+    const message = code === 'ENOENT' ? `there is no key file ${file}` : `${file}: ${messageOf(cause)}`;
+    throw new PlumpError('PLUMP_KEY', message, {
       cause,
+      ...(code === 'EACCES' && { hint: 'run the command with sudo' }),
     });
   }
   try {

@@ -43,7 +43,7 @@ export async function joinAsHead(request: JoinRequest): Promise<void> {
   await refuseIfAgentAnswers();
   if (secret === undefined)
     throw new PlumpError('PLUMP_KEY', `there is no key: no ${path.join(io.cwd, 'cluster.key')}`, {
-      hint: "give --key FILE or --code - ('plumpos key show' prints it where the image was built)",
+      hint: "give --key FILE or --code - ('sudo plumpos key show' prints it on a member), or start a cluster with --new-cluster",
     });
   const source = findSource();
   if (source === undefined) throw noHeadTree(directories);
@@ -64,7 +64,7 @@ function planFor(source: HeadTreeSource, { name, program }: JoinRequest): HeadPl
 function checkSameCluster(secret: Uint8Array | undefined): void {
   if (secret === undefined || Buffer.from(secret).equals(headSecret())) return;
   throw new PlumpError('PLUMP_BUSY', 'this machine is a member already, of a cluster with another key', {
-    hint: "'sudo plumpos leave' first, to join another cluster; to upgrade, build with this cluster's cluster.key",
+    hint: "'sudo plumpos leave' first, to join another cluster; to upgrade, join without another key",
   });
 }
 

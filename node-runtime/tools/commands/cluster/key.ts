@@ -1,6 +1,7 @@
-// `plumpos key` shows the cluster secret as a join code, creates a new one, or encrypts a file with it.
+// `plumpos key` shows the cluster secret as a join code, creates a new one, encrypts a file with it, or puts it on a medium.
 import { existsSync } from 'node:fs';
 import path from 'node:path';
+import { shellWord } from '../../../common/base/shell-word.ts';
 import { pasteable } from '../../../common/cli/called.ts';
 import { EXIT, PlumpError } from '../../../common/base/errors.ts';
 import { defineVerb } from '../../../common/cli/verb.ts';
@@ -12,13 +13,19 @@ import { readNodeConfig } from '../../../system/linux/files/node-config-file.ts'
 export const keyVerb = defineVerb({
   name: 'key',
   group: 'Cluster',
-  summary: "show the cluster's join code, create a new key, or seal a file with it",
-  words: 'show|new|seal|unseal',
-  maxWords: 1,
+  summary: "show the cluster's join code, create a key, write it into an ISO, or seal a file",
+  words: 'show | new | write ISO COPY | seal | unseal',
+  maxWords: 3,
   details: `The key is ./cluster.key, which the first build creates. On a member, it is the key that the member joined
-with. Anyone who has the key can join the cluster. seal encrypts standard input with the key, so that an image
-can carry a secret, and unseal decrypts it on a member.`,
-  examples: ['plumpos key show', 'plumpos key new', 'plumpos key seal <munge.key >munge.key.sealed'],
+with. Anyone who has the key can join the cluster. write copies an ISO without a key, such as that of a release, and
+puts the key into the copy. seal encrypts standard input with the key, so that an image can carry a secret, and unseal
+decrypts it on a member.`,
+  examples: [
+    'plumpos key show',
+    'plumpos key new',
+    'sudo plumpos key write plumpos.iso my-cluster.iso',
+    'plumpos key seal <munge.key >munge.key.sealed',
+  ],
   options: {
     file: { type: 'string', value: 'FILE', help: 'the key file (default: ./cluster.key)' },
     json: { type: 'flag', help: 'print the code or the result as one JSON object' },
@@ -26,6 +33,20 @@ can carry a secret, and unseal decrypts it on a member.`,
   run: async ({ values, positionals, io }) => {
     const given = values.file === undefined ? undefined : path.resolve(io.cwd, values.file);
     const here = path.join(io.cwd, 'cluster.key');
+    if (positionals[0] === 'write') {
+      const [, iso, copy] = positionals;
+      if (iso === undefined || copy === undefined)
+        throw new PlumpError('PLUMP_USAGE', 'key write takes an ISO and the name of its copy');
+      const file = path.resolve(io.cwd, copy);
+      await (await import('./key-write.ts')).writeKeyedCopy(path.resolve(io.cwd, iso), file, findKey(given, here));
+      if (values.json) io.out(`${JSON.stringify({ file })}\n`);
+      else
+        io.err(
+          `${copy} has the key, so anyone who has it can join the cluster. To write it to a USB stick:\n${ddCommand(copy)}`,
+        );
+      return EXIT.done;
+    }
+    if (positionals.length > 1) throw new PlumpError('PLUMP_USAGE', `key ${positionals[0]} takes no further argument`);
     if (positionals[0] === 'show') {
       const code = encodeJoinCode(findKey(given, here));
       io.out(values.json ? `${JSON.stringify({ code })}\n` : `${code}\n`);
@@ -41,9 +62,13 @@ can carry a secret, and unseal decrypts it on a member.`,
       await (await import('./key-seal.ts')).filterSealed(positionals[0], findKey(given, here));
       return EXIT.done;
     }
-    throw new PlumpError('PLUMP_USAGE', "key takes 'show', 'new', 'seal' or 'unseal'");
+    throw new PlumpError('PLUMP_USAGE', "key takes 'show', 'new', 'write', 'seal' or 'unseal'");
   },
 });
+
+function ddCommand(iso: string): string {
+  return `  sudo dd if=${shellWord(iso)} of=/dev/sdX bs=4M conv=fsync status=progress   ('lsblk' shows which sdX it is)`;
+}
 
 function findKey(given: string | undefined, here: string): Uint8Array {
   if (given !== undefined) return readKeyFile(given);
@@ -54,7 +79,7 @@ function findKey(given: string | undefined, here: string): Uint8Array {
     ofNode();
   if (found !== undefined) return found;
   throw new PlumpError('PLUMP_KEY', `there is no key: neither ${here} nor a cluster this machine joined`, {
-    hint: "the first 'plumpos build' creates a key, as does 'plumpos key new'; --file FILE selects another file",
+    hint: "'sudo plumpos join --new-cluster' and 'plumpos key new' create a key; --file FILE selects another file",
   });
 }
 
@@ -69,7 +94,7 @@ function ofNode(): Uint8Array | undefined {
 function makeKey(file: string, say: (line: string) => void): boolean {
   const replaced = readKeyFileIfThere(file) !== undefined;
   writeKeyFile(file, crypto.getRandomValues(new Uint8Array(SECRET_BYTES)));
-  say(`${file}: ${replaced ? 'replaced' : 'made'}. 'plumpos build' puts it on the medium.`);
+  say(`${file}: ${replaced ? 'replaced' : 'made'}. The next build puts it on the medium, as does 'plumpos key write'.`);
   if (replaced)
     say(
       'Members with the old key stay in their cluster. Boot nodes from the new medium; heads must leave and join again.',

@@ -1,4 +1,6 @@
-// `plumpos serve` boots the PCs of a network from final/pxe.
+// `plumpos serve` boots the PCs of a network from the files of a build or a release.
+import { existsSync } from 'node:fs';
+import path from 'node:path';
 import { PlumpError } from '../../../common/base/errors.ts';
 import { defineVerb } from '../../../common/cli/verb.ts';
 import { BOOT_PORTS } from '../../../common/model/net/boot-ports.ts';
@@ -24,7 +26,11 @@ cluster key, which 'sudo plumpos admit --all' gives them. The server runs as nob
       help: 'also hand out these addresses, on a network without a DHCP server; Secure Boot can then stay on',
     },
     only: { type: 'list', value: 'MAC,…', help: 'boot only the PCs with these MAC addresses' },
-    from: { type: 'string', value: 'DIR', default: 'final', help: 'the output directory of the build' },
+    from: {
+      type: 'string',
+      value: 'DIR',
+      help: 'the directory that contains pxe/ (default: final, or else the working directory)',
+    },
     port: { type: 'integer', value: 'N', min: 1, default: BOOT_PORTS.serve, help: 'the TCP port for the large files' },
     json: { type: 'flag', help: 'print one JSON object whenever the state of a PC changes' },
   },
@@ -35,6 +41,9 @@ cluster key, which 'sudo plumpos admit --all' gives them. The server runs as nob
         hint: 'sudo plumpos serve',
       });
     const { runServe } = await import('../../serve/run-serve.ts');
-    return runServe(values, io);
+    const isHere =
+      !existsSync(path.join(io.cwd, 'final/pxe')) &&
+      ['pxe', 'pxe.tar'].some((name) => existsSync(path.join(io.cwd, name)));
+    return runServe({ ...values, from: values.from ?? (isHere ? '.' : 'final') }, io);
   },
 });

@@ -56,7 +56,7 @@ test('bash completes option values, and arguments by their position', (t) => {
   t.deepEqual(offered('plumpos build --compress ='), ['zstd', 'xz']);
   t.deepEqual(offered('plumpos build --compress zstd --ou'), ['--out']);
   t.deepEqual(offered('plumpos lab up --head --fir'), ['--firmware'], 'an optional value needs =');
-  t.deepEqual(offered('plumpos key '), ['show', 'new', 'seal', 'unseal']);
+  t.deepEqual(offered('plumpos key '), ['show', 'new', 'write', 'seal', 'unseal']);
   t.deepEqual(offered('plumpos test u'), ['unit']);
   t.deepEqual(offered('plumpos test ful'), ['full']);
   t.deepEqual(offered('plumpos test lint u'), ['unit']);
