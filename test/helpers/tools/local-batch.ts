@@ -56,7 +56,10 @@ export class LocalBatch implements Disposable {
     mkdirSync(cwd);
     for (const [name, text] of Object.entries(files)) writeFileSync(path.join(cwd, name), text, 'latin1');
     const PATH = `${this.directory}:/usr/bin:/bin`;
-    const child = spawn(program, args, { cwd, env: { PATH, HOME: this.directory, LC_ALL: 'C.UTF-8', ...env } });
+    // Node.js finds libatomic through this variable on a machine that lacks it.
+    const { LD_LIBRARY_PATH } = process.env;
+    const variables = { PATH, LD_LIBRARY_PATH, HOME: this.directory, LC_ALL: 'C.UTF-8', ...env };
+    const child = spawn(program, args, { cwd, env: variables });
     child.stdin.on('error', () => {}).end(stdin, 'latin1');
     const [stdout, stderr] = await Promise.all([buffer(child.stdout), buffer(child.stderr), once(child, 'exit')]);
     const changed = filesBelow(cwd, '').filter(([name, text]) => files[name] !== text);

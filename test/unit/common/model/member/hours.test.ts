@@ -48,7 +48,7 @@ test('hours that are wrong or ambiguous are refused with the cause', (t) => {
 test("a node follows the caller's daylight saving time for years", (t) => {
   const program = `import { localZone } from '${import.meta.resolve('#runtime/common/model/member/hours.ts')}';
     console.log(JSON.stringify(localZone(${at(MON, '00:00')})));`;
-  const options = { env: { TZ: 'Europe/Berlin' }, encoding: 'utf8' } as const;
+  const options = { env: { ...process.env, TZ: 'Europe/Berlin' }, encoding: 'utf8' } as const;
   const zone = JSON.parse(execFileSync(process.execPath, ['--input-type=module', '-e', program], options)) as Zone;
   const isOpen = (time: string, given = zone) => isWithinHours(parseHours('18-19'), given, Date.parse(time));
   t.deepEqual(zone[1], [Date.parse('2027-03-28T01:00Z') / 60_000, 120]);
