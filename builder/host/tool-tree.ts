@@ -8,11 +8,19 @@ import { PlumpError } from '#runtime/common/base/errors.ts';
 import { lock } from '../cache/lock.ts';
 import { touch } from '../cache/touch.ts';
 import type { DebReference } from '../formats/print-uris.ts';
-import type { AptRoot } from './apt/apt-root.ts';
 import { withCurrentPackages } from './apt/moving-archive.ts';
 import { run, toolEnvironment } from './exec.ts';
 import { TOOL_SETS, type ToolSet } from './tool-sets.ts';
 import { unpackDebs } from './apt/unpack-deb.ts';
+
+/** The part of `AptRoot` from which a tree gets its packages. */
+export interface PackageSource {
+  readonly fresh: boolean;
+  notice(text: string): void;
+  exact(packages: readonly string[]): Promise<DebReference[]>;
+  closure(packages: readonly string[]): Promise<DebReference[]>;
+  fetch(wanted: readonly DebReference[]): Promise<string[]>;
+}
 
 /** The dynamic loader, and the arguments with which it starts a tool. */
 export interface ToolCommand {
@@ -86,14 +94,14 @@ const LIBRARY_DIRECTORIES = ['lib/x86_64-linux-gnu', 'usr/lib/x86_64-linux-gnu',
  * Returns the tools of a set, and unpacks them below `cache`/trees on first use.
  * @throws PlumpError PLUMP_FETCH if they are not cached and cannot be downloaded.
  */
-export async function toolTree(cache: string, apt: AptRoot, set: ToolSet, signal?: AbortSignal): Promise<Tools> {
+export async function toolTree(cache: string, apt: PackageSource, set: ToolSet, signal?: AbortSignal): Promise<Tools> {
   const trees = path.join(cache, 'trees');
   await mkdir(trees, { recursive: true });
   await using _lock = await lock(path.join(trees, `${set}.lock`), { signal, notice: (text) => apt.notice(text) });
   return await withCurrentPackages(() => unpackSet(trees, apt, set));
 }
 
-async function unpackSet(trees: string, apt: AptRoot, set: ToolSet): Promise<Tools> {
+async function unpackSet(trees: string, apt: PackageSource, set: ToolSet): Promise<Tools> {
   const definition = TOOL_SETS[set];
   const packages = 'exact' in definition ? await apt.exact(definition.exact) : await apt.closure(definition);
   const identity = hash('sha256', ['links', 'copyright', ...packages.map((deb) => deb.hash)].join('\n')).slice(0, 16);

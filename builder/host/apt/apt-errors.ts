@@ -5,6 +5,7 @@ import type { AptSource } from '../../formats/apt-sources.ts';
 const MAX_ERROR_LINES = 3;
 /** The wording of gpgv, and of sqv, which apt 3 uses. apt prints it as a warning, before an error without the cause. */
 const MISSING_KEY = /NO_PUBKEY|Missing key|no keyring is specified/;
+const FORGED = /BADSIG|has been manipulated/;
 const NOT_FOUND = /^ +(404 |File not found)/m;
 
 interface Output {
@@ -47,11 +48,22 @@ export function aptErrorLines(error: unknown): string[] {
   return outputOf(error).stderr.match(/^E: .*/gm) ?? [];
 }
 
-/** Returns the sources for which `apt-get update` has failed, if all of them are optional, and otherwise none. */
-export function failedOptionalSources(error: unknown, sources: readonly AptSource[]): AptSource[] {
+/**
+ * Returns the sources for which `apt-get update` has failed, if the update may go on without all of them, and otherwise
+ * none. An optional source may be absent, but neither forged nor unreadable after it has worked.
+ * @param lists the names of the cached package lists
+ */
+export function failedOptionalSources(
+  error: unknown,
+  sources: readonly AptSource[],
+  lists: readonly string[],
+): AptSource[] {
+  if (FORGED.test(outputOf(error).stderr)) return [];
   const lines = aptErrorLines(error).filter((line) => !line.startsWith('E: Some index files failed'));
+  const isAbsent = (line: string, suite: string) =>
+    line.includes(suite) && (line.includes(' a Release file') || !lists.some((name) => name.includes(`_${suite}_`)));
   const names = (line: string, { suites, optional }: AptSource) =>
-    optional === true && suites.some((suite) => line.includes(suite));
+    optional === true && suites.some((suite) => isAbsent(line, suite));
   const isHarmless = lines.every((line) => sources.some((source) => names(line, source)));
   return isHarmless ? sources.filter((source) => lines.some((line) => names(line, source))) : [];
 }

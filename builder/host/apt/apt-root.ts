@@ -5,7 +5,7 @@ import { hash } from 'node:crypto';
 import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
 import { lock } from '../../cache/lock.ts';
 import { touch } from '../../cache/touch.ts';
-import { type AptSource, type ArchiveKind, formatDeb822 } from '../../formats/apt-sources.ts';
+import { type AptSource, formatDeb822 } from '../../formats/apt-sources.ts';
 import {
   type DebReference,
   parseFailedFetches,
@@ -15,26 +15,12 @@ import {
 } from '../../formats/print-uris.ts';
 import { SOURCES_FILE, writeAptConfiguration } from './apt-configuration.ts';
 import { aptError, aptErrorLines, failedOptionalSources, missingPackageError } from './apt-errors.ts';
+import type { AptRootOptions } from './apt-options.ts';
 import { run, toolEnvironment } from '../exec.ts';
 import { provideApt, updateFetchedApt } from './fetched-apt.ts';
 import { ReplacedPackageError } from './moving-archive.ts';
 import { slowSourceRemark, sourcesAt } from './snapshots.ts';
 import { verifyDeb } from './verify-deb.ts';
-
-export interface AptRootOptions {
-  /** The cache directory. */
-  readonly cache: string;
-  readonly sources: readonly AptSource[];
-  /** Defaults to binary packages. */
-  readonly kind?: ArchiveKind;
-  /** A second architecture, whose packages are named like `musl-dev:i386`. */
-  readonly foreign?: 'i386';
-  readonly signal?: AbortSignal | undefined;
-  /** Reports slow operations. */
-  notice(text: string): void;
-  /** Refresh the package lists regardless of their age, and verify the hashes of cached packages. */
-  readonly fresh?: boolean;
-}
 
 const MAX_LIST_AGE_MS = 24 * 3600 * 1000;
 
@@ -263,7 +249,7 @@ export class AptRoot {
     try {
       await this.#apt(['update', '-q', '--error-on=any', '-o', `Dir::Etc::sourcelist=${next}`]);
     } catch (error) {
-      const failed = failedOptionalSources(error, sources);
+      const failed = failedOptionalSources(error, sources, await readdir(path.join(this.#directory, 'lists')));
       if (failed.length === 0) throw error;
       // After such an error, apt does not report a package list that is missing or forged.
       return await this.#update(sources.filter((source) => !failed.includes(source)));

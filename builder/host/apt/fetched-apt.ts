@@ -6,9 +6,9 @@ import { PlumpError } from '#runtime/common/base/errors.ts';
 import { lock } from '../../cache/lock.ts';
 import { touch } from '../../cache/touch.ts';
 import { TOOL_SETS } from '../tool-sets.ts';
-import { Tools, toolTree } from '../tool-tree.ts';
+import { type PackageSource, Tools, toolTree } from '../tool-tree.ts';
 import { type LauncherState, STATE_FILE, writeLaunchers } from './apt-launchers.ts';
-import type { AptRoot, AptRootOptions } from './apt-root.ts';
+import type { AptRootOptions } from './apt-options.ts';
 import { slowSourceRemark } from './snapshots.ts';
 
 const LAUNCHERS = 'apt-launchers';
@@ -33,7 +33,7 @@ export async function provideApt(options: AptRootOptions): Promise<void> {
 }
 
 /** Makes the fetched apt follow its suite like any other tool set, and so get its security updates. */
-export async function updateFetchedApt(apt: AptRoot, options: AptRootOptions): Promise<void> {
+export async function updateFetchedApt(apt: PackageSource, options: AptRootOptions): Promise<void> {
   const directory = launchersInPath();
   const [source] = options.sources;
   if (directory === undefined || options.kind === 'deb-src' || !source?.components.includes('main')) return;

@@ -1,6 +1,16 @@
 // Tests both readers of a Debian archive, apt and the one that fetches apt, against a small signed archive.
 import { hash } from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import test from 'ava';
@@ -135,4 +145,27 @@ test.serial('a package that the archive has replaced is fetched in its new versi
   await publish('2');
   t.regex(await withCurrentPackages(() => fetchTool(apt)), /tool_2_amd64\.deb$/);
   t.is(readdirSync(path.join(cache, 'debs')).length, 1);
+});
+
+test.serial('a forged security index is refused, and an unreadable one does not cost the cached updates', async (t) => {
+  const { standIn, publish, openApt, cache, notices } = await openArchive(t);
+  const publishFix = (age) => publish('1+fix', { archive: 'debian-security', suite: 'trixie-security', age });
+  const changeIndex = (change) =>
+    (standIn.tamper = (file, bytes) => (file.endsWith('security/InRelease') ? change(bytes) : bytes));
+  const forge = (bytes) => withChangedByte(bytes, 'Architectures: amd6');
+  const mirror = standIn.mirrorAt(daysAgo(-1));
+  const newest = async () => (await (await openApt(mirror)).exact(['tool']))[0].version;
+  await publish('1');
+  await publishFix(1);
+  changeIndex(forge);
+  await t.throwsAsync(newest(), { code: 'PLUMP_FETCH' });
+  changeIndex((bytes) => bytes);
+  t.is(await newest(), '1+fix');
+  await publishFix(0);
+  for (const change of [forge, () => Buffer.from('<html>Log in to this network</html>')]) {
+    for (const stamp of globSync(`${cache}/apt/*/stamp`)) utimesSync(stamp, daysAgo(2), daysAgo(2));
+    changeIndex(change);
+    t.is(await newest(), '1+fix');
+    t.regex(notices.splice(0).join(), /could not be refreshed/);
+  }
 });
