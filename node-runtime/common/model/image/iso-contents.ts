@@ -26,7 +26,10 @@ export const decodeContents = object({
 export type IsoContents = Decoded<typeof decodeContents>;
 
 /** The checksum that contents.json has for the file at this path of the ISO. */
-export async function contentsChecksum(file: string, chunks: AsyncIterable<Uint8Array>): Promise<string> {
+export async function contentsChecksum(
+  file: string,
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+): Promise<string> {
   const sum = createHash('sha256');
   let toSkip = file === PATCHED.file ? PATCHED.bytes : 0;
   for await (const chunk of chunks) {

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { PlumpError } from '../../base/errors.ts';
 import type { ImageConfig } from '../member/node-config.ts';
-import { CONTENTS_FILE } from './iso-contents.ts';
+import { CONTENTS_FILE, contentsChecksum, decodeContents } from './iso-contents.ts';
 import { openIso } from './iso.ts';
 
 const CONFIG_FILE = 'plumpos/config.json';
@@ -34,11 +34,26 @@ export async function writeKeyIntoIso(image: Buffer, name: string, code: string)
   if (config.includes('"join":')) throw refusal('has a key already', 'use the plumpos.iso of a release');
   if (config.length !== PADDED_CONFIG_BYTES)
     throw refusal('has no room for a key', 'use the plumpos.iso of a newer release');
+  const damaged = await findDamagedFile(contents, bytesOf);
+  if (damaged !== undefined) throw refusal(`is damaged: ${damaged}`, 'download it again');
   const checksumAt = contents.indexOf(sha256(config));
-  if (checksumAt < 0) throw refusal(`is damaged: ${CONFIG_FILE}`, 'download it again');
   const keyed: ImageConfig = { ...(JSON.parse(config.toString()) as ImageConfig), join: code };
   config.write(withRoomForKey(JSON.stringify(keyed)));
   contents.write(sha256(config), checksumAt);
+}
+
+async function findDamagedFile(
+  contents: Buffer,
+  bytesOf: (file: string) => Promise<Buffer>,
+): Promise<string | undefined> {
+  try {
+    const { files } = decodeContents(JSON.parse(contents.toString()), CONTENTS_FILE);
+    for (const file of files)
+      if ((await contentsChecksum(file.path, [await bytesOf(file.path)])) !== file.sha256) return file.path;
+    return files.some((file) => file.path === CONFIG_FILE) ? undefined : CONTENTS_FILE;
+  } catch {
+    return CONTENTS_FILE;
+  }
 }
 
 function sha256(bytes: Buffer): string {

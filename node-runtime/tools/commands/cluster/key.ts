@@ -35,14 +35,17 @@ decrypts it on a member.`,
     const here = path.join(io.cwd, 'cluster.key');
     if (positionals[0] === 'write') {
       const [, iso, copy] = positionals;
-      if (iso === undefined || copy === undefined)
+      if (iso === undefined || copy === undefined || copy.endsWith('/'))
         throw new PlumpError('PLUMP_USAGE', 'key write takes an ISO and the name of its copy');
       const file = path.resolve(io.cwd, copy);
-      await (await import('./key-write.ts')).writeKeyedCopy(path.resolve(io.cwd, iso), file, findKey(given, here));
+      const secret = findKey(given, here);
+      if (given === undefined) checkIsKeyOfHead(secret, here);
+      await (await import('./key-write.ts')).writeKeyedCopy(path.resolve(io.cwd, iso), file, secret);
+      const source = given ?? (existsSync(here) ? here : 'this member');
       if (values.json) io.out(`${JSON.stringify({ file })}\n`);
       else
         io.err(
-          `${copy} has the key, so anyone who has it can join the cluster. To write it to a USB stick:\n${ddCommand(copy)}`,
+          `${copy} has the key of ${source}, so anyone who has it can join the cluster. To write it to a USB stick:\n${ddCommand(copy)}`,
         );
       return EXIT.done;
     }
@@ -80,6 +83,15 @@ function findKey(given: string | undefined, here: string): Uint8Array {
   if (found !== undefined) return found;
   throw new PlumpError('PLUMP_KEY', `there is no key: neither ${here} nor a cluster this machine joined`, {
     hint: "'sudo plumpos join --new-cluster' and 'plumpos key new' create a key; --file FILE selects another file",
+  });
+}
+
+/** Nodes with another key would not find this head. Only root can read the head's key. */
+function checkIsKeyOfHead(secret: Uint8Array, here: string): void {
+  const own = path.join(PATHS.headState, 'secret');
+  if (!existsSync(own) || Buffer.from(secret).equals(readKeyFile(own))) return;
+  throw new PlumpError('PLUMP_KEY', `${here} is not the key of this head's cluster`, {
+    hint: `choose one with --file ${own} or --file cluster.key`,
   });
 }
 
