@@ -56,6 +56,8 @@ for member in n2 head n1; do plumpos migrate $job $member >/dev/null; done
 touch go; wait $job; cat b.csv; cd $top
 plumpos run --on n2 sh -c 'echo ${disk}/*.csv'`;
   t.is(await userShell(lab, 'runtimes/media')(script), `media\n1\n2\n3\n${disk}/a.csv ${disk}/b.csv`);
+  const plain = await userShell(lab, 'runtimes/media').try('plumpos mounts --add /run/media/alice');
+  t.regex(plain.stderr, /is in \/run, which no job gets/);
 });
 
 for (const where of ['on a node', 'at home']) {

@@ -88,7 +88,10 @@ function servable(name: string): string {
   if (!existsSync(name) || !statSync(name).isDirectory()) throw refuse(`${name} is not a directory`);
   const directory = realpathSync(name);
   const top = SYSTEM_DIRECTORIES.find((system) => isWithin(directory, system));
-  if (top !== undefined && (top !== '/run' || isRuntimeState(directory)))
+  if (
+    top !== undefined &&
+    (top !== '/run' || isRuntimeState(directory) || statSync(directory).dev === statSync(top).dev)
+  )
     throw refuse(`${name} is in ${top}, which no job gets from its home`);
   return directory;
 }
