@@ -72,7 +72,7 @@ function importOptions(file: string): object {
     { group: ['#*', '#*/**'], message: 'node-runtime imports its own files by relative paths, and no others' },
     ...(file.includes('/core/') ? [{ group: IO_MODULES, message: 'core/ is pure: it does no I/O' }] : []),
   ];
-  const isFree = engine.NOT_ON_THE_ENGINE.some((free) => `node-runtime/${file}`.startsWith(free.replace('**', '')));
+  const isFree = engine.NOT_ON_THE_ENGINE.some((free) => path.matchesGlob(`node-runtime/${file}`, free));
   return isFree ? { patterns } : { patterns: [...patterns, OTHER_MODULES], paths: ENGINE_IMPORTS };
 }
 

@@ -44,7 +44,15 @@ export function buildList(context: BuildContext, last?: Step): Step[] {
   // With --no-cache, this step may unpack packages again whose files the later steps read.
   const addons = step('Merging add-ons and overlay', (report) => makeAddons(context, report));
   return [
-    ...[lists, tools, programs, bundle, kernels, node, native, tree, addons],
+    lists,
+    tools,
+    programs,
+    bundle,
+    kernels,
+    node,
+    native,
+    tree,
+    addons,
     step('Packing the root file system', () => squashRoot(context), [addons]),
     step('Packing the tree of a head', () => makeHead(context), [addons]),
     step('Writing ISO and network boot files', (report) => makeMedia(context, report)),

@@ -23,9 +23,9 @@ export const RELEASE_FILES: readonly string[] = [...COPIED, PXE_TARBALL, SOURCES
 /** What PlumpOS is built from. The directories of the user's own inputs, and any key that she has left there, stay out. */
 const OWN_SOURCES = [
   '{builder,node-runtime,rootfs,docs}/**/*',
-  '{plumpos,LICENSE,README.md,CHANGELOG.md,package.json,package-lock.json,tsconfig.json}',
+  '{plumpos,.npmrc,LICENSE,README.md,CHANGELOG.md,package.json,package-lock.json,tsconfig.json}',
 ];
-const NOT_A_SOURCE = /(^|\/)(final|node_modules)\/|\.(key|iso)$/;
+const NOT_A_SOURCE = /(^|\/)(final|node_modules)\/|\.(key|iso)(\.\w+)?$/;
 
 /** @throws PlumpError PLUMP_INPUT unless the directory is missing, empty or an earlier release. */
 export function checkReleaseDirectory(out: string): void {

@@ -58,7 +58,7 @@ export async function collectSources(context: BuildContext, report: StepReport):
   if (names.length > 0)
     report.warn(
       `the archive lacks ${names.length} of ${wanted.length} source packages (${names.join(', ')}): ` +
-        `${list} has the reasons and other places to look`,
+        `${list} (in a release: in sources.tar) has the reasons and other places to look`,
     );
   return result.why;
 }

@@ -16,7 +16,7 @@ import { chooseTree, relocateTree } from './relocate-tree.ts';
 export const HEAD_TREE = chooseTree();
 
 const REQUIRED_FILES = ['agent.cjs', 'tools.cjs', 'bin/node'];
-const REBUILD_HINT = "build it again with './plumpos build'";
+const REBUILD_HINT = 'download or build head.tar.zst again';
 
 /** The archive that `plumpos build` writes, or the unpacked tree that this program runs from. */
 export type HeadTreeSource = { readonly archive: string } | { readonly directory: string };

@@ -64,7 +64,7 @@ function planFor(source: HeadTreeSource, { name, program }: JoinRequest): HeadPl
 function checkSameCluster(secret: Uint8Array | undefined): void {
   if (secret === undefined || Buffer.from(secret).equals(headSecret())) return;
   throw new PlumpError('PLUMP_BUSY', 'this machine is a member already, of a cluster with another key', {
-    hint: "'sudo plumpos leave' first, to join another cluster; to upgrade, join without another key",
+    hint: "'sudo plumpos leave' first, to join or start another cluster; to upgrade, join without another key and without --new-cluster",
   });
 }
 
