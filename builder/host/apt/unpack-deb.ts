@@ -36,10 +36,12 @@ export async function unpackDebs(
   }
 }
 
-async function makeLinksRelative(root: string): Promise<void> {
-  for (const entry of readdirSync(root, { recursive: true, withFileTypes: true })) {
+/** A recursive `readdirSync` would follow links to directories, and so leave the tree. */
+async function makeLinksRelative(root: string, directory = root): Promise<void> {
+  for (const entry of readdirSync(directory, { withFileTypes: true })) {
+    const file = path.join(directory, entry.name);
+    if (entry.isDirectory()) await makeLinksRelative(root, file);
     if (!entry.isSymbolicLink()) continue;
-    const file = path.join(entry.parentPath, entry.name);
     const target = readlinkSync(file);
     if (!target.startsWith('/')) continue;
     await rm(file);
