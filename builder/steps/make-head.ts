@@ -5,13 +5,14 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { constants, createZstdCompress } from 'node:zlib';
 import { settleBoth } from '#runtime/common/base/settle-both.ts';
-import { SLURM_COMMANDS } from '#runtime/common/model/job/submission.ts';
+import { C_CONSTANTS } from '#runtime/common/model/c-constants.ts';
+import { SLURM_COMMANDS, SLURM_PROFILE } from '#runtime/common/model/job/submission.ts';
 import { hashFolder } from '../cache/hash-files.ts';
 import { writeTarball } from '../host/pack-tree.ts';
 import { RootTree } from '../plan/root-tree.ts';
 import { type BuildContext, made } from './build-context.ts';
 import { WEB_BUNDLE } from './programs/bundle-web.ts';
-import { IMAGE_PROGRAMS } from './programs/c-programs.ts';
+import { HEAD_PROGRAMS, IMAGE_PROGRAMS } from './programs/c-programs.ts';
 import { INSTALL_DIRECTORY, relocated } from './programs/head-program.ts';
 import { DEBIAN_FILES, makeDeb } from './make-deb.ts';
 import { addNewerCriu } from './programs/newer-criu.ts';
@@ -29,6 +30,10 @@ here=$(dirname "$(dirname "$(readlink -f "$0")")")
 exec "$here/bin/node" --disable-warning=ExperimentalWarning "$here/tools.cjs" "$@"
 `;
 
+const SLURM_PROFILE_TEXT = `# A login shell resets PATH. In a Slurm job of PlumpOS, and only there, it gets Slurm's commands back.
+if [ -n "\${${C_CONSTANTS.SLURM_BIN_VARIABLE}-}" ]; then PATH=$${C_CONSTANTS.SLURM_BIN_VARIABLE}:$PATH; fi
+`;
+
 export async function makeHead(context: BuildContext): Promise<string | undefined> {
   const { plan, cache } = context;
   const inputs = {
@@ -42,7 +47,7 @@ export async function makeHead(context: BuildContext): Promise<string | undefine
     epoch: plan.list.epoch,
     launcher: LAUNCHER,
     debian: await hashFolder(path.join(plan.root, DEBIAN_FILES)),
-    recipe: 6,
+    recipe: 7,
   };
   const result = await cache.result('head', inputs, async (directory) => {
     const work = path.join(context.work, 'head');
@@ -95,6 +100,9 @@ async function headTree(context: BuildContext, work: string): Promise<RootTree> 
   const launcher = { kind: 'file', mode: 0o755, source: path.join(work, 'launcher'), owner: 'plumpos' } as const;
   tree.add('plumpos/bin/plumpos-tools', launcher);
   for (const name of SLURM_COMMANDS) tree.add(`plumpos/slurm/${name}`, { kind: 'link', target: '../bin/plumpos' });
+  tree.add('plumpos/slurm/srun', { kind: 'link', target: '../bin/srun' });
+  await writeFile(path.join(work, SLURM_PROFILE), SLURM_PROFILE_TEXT);
+  tree.add(`plumpos/${SLURM_PROFILE}`, { ...launcher, mode: 0o644, source: path.join(work, SLURM_PROFILE) });
   return tree;
 }
 
@@ -106,7 +114,7 @@ function addRuntime(tree: RootTree, context: BuildContext): void {
       source: path.join(made(context, 'bundle'), name),
       owner: 'plumpos',
     });
-  for (const name of IMAGE_PROGRAMS.filter((program) => program !== 'lab-agent'))
+  for (const name of [...IMAGE_PROGRAMS, ...HEAD_PROGRAMS].filter((program) => program !== 'lab-agent'))
     tree.add(`plumpos/bin/${name}`, {
       kind: 'file',
       mode: 0o755,

@@ -19,10 +19,12 @@ const DIRECTORY_OF = {
   'lab-tunnel': 'builder/lab/native/lab-tunnel',
   'log-gate': 'node-runtime/policy/submissions/native/log-gate',
   mfs: 'node-runtime/jobs/mfs/native/mfs',
+  'mount-store': 'node-runtime/policy/submissions/native/mount-store',
   plumpos: 'node-runtime/jobs/home/native/plumpos',
   relay: 'node-runtime/jobs/job/native/relay',
   'restore-tty.so': 'node-runtime/system/criu/native/restore-tty.so',
   shim: 'node-runtime/jobs/host/native/shim',
+  srun: 'node-runtime/tools/commands/slurm/native/srun',
   'stress-load': 'node-runtime/tools/commands/stress/native/stress-load',
 } as const;
 
@@ -30,8 +32,10 @@ export type CProgram = keyof typeof DIRECTORY_OF;
 export const C_PROGRAMS = Object.keys(DIRECTORY_OF) as readonly CProgram[];
 /** Only the native lab uses these, and brings them along. */
 const NATIVE_LAB_PROGRAMS: readonly CProgram[] = ['lab-criu.so', 'lab-link', 'lab-tunnel'];
+/** Only a head keeps Slurm jobs. Their hosts read these programs from there. */
+export const HEAD_PROGRAMS: readonly CProgram[] = ['mount-store', 'srun'];
 /** The programs of a node. */
-export const IMAGE_PROGRAMS = C_PROGRAMS.filter((name) => !NATIVE_LAB_PROGRAMS.includes(name));
+export const IMAGE_PROGRAMS = C_PROGRAMS.filter((name) => ![...NATIVE_LAB_PROGRAMS, ...HEAD_PROGRAMS].includes(name));
 
 /** The code that all programs share. Its directory `tracing` is only for the TRACERS. */
 const SHARED = 'node-runtime/system/native';

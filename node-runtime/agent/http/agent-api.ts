@@ -45,7 +45,7 @@ export interface AgentApi {
   /** Returns the lines of the metrics on this home's jobs and migrations. */
   jobMetrics(): readonly string[];
   /** Only a head keeps detached work. */
-  readonly submissions?: Pick<Submissions, 'takeNumbers' | 'start'> | undefined;
+  readonly submissions?: Pick<Submissions, 'takeNumbers' | 'start' | 'mountInJob'> | undefined;
   /** Only a head has a history. */
   readonly history: Pick<History, 'viewFor'> | undefined;
 }

@@ -5,9 +5,11 @@ import type { AgentApi } from './agent-api.ts';
 import { decodePid, decodeSignal } from './job-routes.ts';
 import { callerOf, decodeBody } from './request-input.ts';
 import { ROUTES, type Route } from './routes.ts';
+import { INNER_SUBMISSION_ROUTES } from './submission-routes.ts';
 
 export const INNER_ROUTES: readonly Route[] = [
   ...ROUTES.filter(({ path }) => path === '/v1/nodes'),
+  ...INNER_SUBMISSION_ROUTES,
   {
     method: 'POST',
     path: '/v1/outer',

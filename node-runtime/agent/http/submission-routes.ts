@@ -1,4 +1,5 @@
 // The routes of the local HTTP API for the caller's store of detached sweeps and Slurm jobs.
+import { closeSync, openSync } from 'node:fs';
 import { integer, object } from '../../common/base/decoder.ts';
 import { PlumpError } from '../../common/base/errors.ts';
 import { MAX_ARRAY_JOBS } from '../../common/model/job/submission.ts';
@@ -23,6 +24,42 @@ export const SUBMISSION_ROUTES: readonly Route[] = [
     run: (api, { uid }) => {
       submissionsOf(api).start(requireUid(uid));
       return { json: {} };
+    },
+  },
+];
+
+/** The same for a job at home, and the routes that it needs because it sees neither /run nor its user's other jobs. */
+export const INNER_SUBMISSION_ROUTES: readonly Route[] = [
+  ...SUBMISSION_ROUTES.map(
+    (route): Route => ({
+      ...route,
+      run: async (api, request) => {
+        const use = route.path.endsWith('/numbers') ? 'submits-jobs' : 'uses-store';
+        await api.jobs.pinForStore(callerOf(request.response), use);
+        return await route.run(api, request);
+      },
+    }),
+  ),
+  {
+    method: 'POST',
+    path: '/v1/submissions/open',
+    run: async (api, { response }) => {
+      const caller = callerOf(response);
+      using cleanUp = new DisposableStack();
+      // The check of the PID comes second, so this is not the namespace of another process that has got the PID.
+      const namespace = cleanUp.adopt(openSync(`/proc/${caller.pid}/ns/mnt`, 'r'), closeSync);
+      await api.jobs.pinForStore(caller, 'uses-store');
+      await submissionsOf(api).mountInJob(caller.uid, caller.gid, namespace);
+      return { json: {} };
+    },
+  },
+  {
+    method: 'GET',
+    path: '/v1/submissions/jobs',
+    run: async (api, { response }) => {
+      const caller = callerOf(response);
+      await api.jobs.pinForStore(caller, 'uses-store');
+      return { json: api.jobs.list(caller.uid) };
     },
   },
 ];

@@ -28,6 +28,7 @@ import { findNode } from '../../common/model/member/find-node.ts';
 import { processState, signalProcess } from '../../system/linux/process/process-state.ts';
 import type { SettingsFile } from '../../policy/settings/job-settings.ts';
 import { innerPids, jobAround, makeOuter, type Process } from '../../jobs/home/inner-jobs.ts';
+import { pinForStore } from '../../jobs/home/store-access.ts';
 import type { Jobs } from './jobs.ts';
 import { bringHome } from './sweep.ts';
 import { hasEnded } from '../../jobs/job/core/job-state.ts';
@@ -189,6 +190,11 @@ export class JobsApi {
   /** Lets the job that the caller is in start inner jobs. @throws PlumpError PLUMP_REFUSED with the reason */
   makeOuter(caller: Process): Promise<void> {
     return makeOuter(this.#jobs().home, caller, this.#deps.settings.forHome().jobs);
+  }
+
+  /** Keeps the job that the caller is in at home, for this use of her store. @throws PlumpError with the reason */
+  pinForStore(caller: Process, use: 'uses-store' | 'submits-jobs'): Promise<void> {
+    return pinForStore(this.#jobs().home, caller, use);
   }
 
   /** For the job that the caller is in: the PIDs at home of its inner jobs, by the PIDs that they have in there. */

@@ -17,9 +17,6 @@ export const C_LIBRARY = /^(libc[.-]|ld-)/;
 /** /proc lists no locks on homefs, so a captured program that looks there would take its own lock for lost. */
 export const LOCK_LISTING = /\/proc\/(?:locks|(?:self|%\w+)\/fdinfo)/;
 
-/** A Slurm job file would go on after this missing command, and could end with status 0. */
-export const SRUN_CALL = /^\s*(?:time\s+)?srun\s/;
-
 /** The words for which the `plumpos` command searches a command and its script. Each becomes a macro in C. */
 export const SCRIPT_MARKS = {
   /** It may lock an inherited descriptor. A lock on the pipe that replaces that would exclude nobody. */

@@ -36,6 +36,15 @@ export const C_CONSTANTS = {
   PLACEMENT_OPTIONS: 'on home only not nomig same-cpu net',
   /** The hidden command of the tools that parses the configuration file on its standard input for `run`. */
   RUN_DEFAULTS_COMMAND: 'internal-run-defaults',
+  /** The release of Slurm whose manual pages its commands follow. Workflow tools read it from --version. */
+  SLURM_VERSION: '24.11.0',
+  /** The variables of a Slurm job with the directory of Slurm's commands, and with its own private directory. */
+  SLURM_BIN_VARIABLE: 'PLUMPOS_SLURM_BIN',
+  SLURM_DIRECTORY_VARIABLE: 'PLUMPOS_SLURM_JOB',
+  /** The size of one record in that directory's file `steps`. */
+  SLURM_STEP_BYTES: 128,
+  /** The hidden command of the tools that makes an srun outside a job into one. */
+  SLURM_ALLOCATION_COMMAND: 'internal-allocation',
   MAX_CAPTURED_PROCESSES: 256,
   MAX_PID,
   MAX_EXTRAS,

@@ -20,6 +20,8 @@ export const PATHS = {
   spool: '/var/spool/plumpos',
   /** The part of the HTTP API that the processes of a job at home may use. */
   innerSocket: '/var/spool/plumpos/agent.sock',
+  /** Where a job at home gets its user's store mounted. It is empty for everyone else. */
+  innerStore: '/var/spool/plumpos/store',
   /** A head's directory of each user's detached sweeps and Slurm jobs is mounted here, where no host can reach it. */
   submissions: '/run/plumpos/submissions',
   /** Only the Debian package installs this file, which its maintainer scripts run. */

@@ -95,7 +95,7 @@ function readGuest(guest: Guest, clock: Clock, waits: boolean): GuestReading {
     inTransit: coming || (GOING.includes(state) && !isOrphan),
     hints: traits.hints,
     ...usage,
-    reservedCpus: typeof spec?.cores === 'number' && !isOrphan ? spec.cores : undefined,
+    reservedCpus: typeof spec?.cores === 'number' && !isOrphan && traits.yieldsCpus !== true ? spec.cores : undefined,
     maxCpu: spec?.limits.cpuPercent,
     memoryMB: runs ? memoryBytes / MB : 0,
     maxMB: (spec?.limits.memoryBytes ?? 0) / MB,

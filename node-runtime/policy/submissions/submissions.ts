@@ -5,6 +5,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import { messageOf, PlumpError } from '../../common/base/errors.ts';
 import type { Log } from '../../common/base/log.ts';
 import { pollAfter } from '../../common/base/paced-polls.ts';
+import { SerialQueue } from '../../common/base/serial-queue.ts';
 import { flush } from '../../system/linux/files/durable.ts';
 import { getent } from '../../jobs/home-services/linux/getent.ts';
 import { tryLock } from '../../system/linux/files/file-lock.ts';
@@ -12,6 +13,7 @@ import { MOUNT, mount, unmount } from '../../system/linux/files/mounts.ts';
 import { PATHS } from '../../common/model/paths.ts';
 import { BUSY_MARKER, type Numbers } from '../../common/model/job/submission.ts';
 import { NumberCounter } from './number-counter.ts';
+import { mountStore } from './store-mount.ts';
 import { killSupervisors, runSupervisor } from './supervisor-process.ts';
 
 export interface SubmissionsDeps {
@@ -38,6 +40,7 @@ export class Submissions implements AsyncDisposable {
   readonly #counter: NumberCounter;
   /** The users whose supervisor is our child, or is not to be started again yet. */
   readonly #occupied = new Set<number>();
+  readonly #mounts = new SerialQueue();
   #timer: Disposable | undefined;
   #isClosed = false;
 
@@ -63,9 +66,15 @@ export class Submissions implements AsyncDisposable {
           hint: 'leave newgrp or sg, and let the directory decide the group of new files (chmod g+s)',
         },
       );
-    this.#mount();
-    if (makeDirectory(this.#directory, uid, gid)) flush(this.#directory);
+    this.#createStore(uid, gid);
     return { first: await this.#counter.take(count), user: account.name };
+  }
+
+  /** @param namespace a descriptor of the mount namespace of one of her jobs, which must never leave home */
+  async mountInJob(uid: number, gid: number, namespace: number): Promise<void> {
+    const directory = this.#createStore(uid, gid);
+    // Two commands of a job that start together must not both mount it.
+    await this.#mounts.run(() => mountStore(directory, namespace));
   }
 
   /** Starts the user's supervisor if she has unfinished work and none runs. */
@@ -101,6 +110,12 @@ export class Submissions implements AsyncDisposable {
     makeDirectory(PATHS.spool, uid, gid);
     await runSupervisor(uid, gid, lock);
     return true;
+  }
+
+  #createStore(uid: number, gid: number): string {
+    this.#mount();
+    if (makeDirectory(this.#directory, uid, gid)) flush(this.#directory);
+    return path.join(this.#directory, `${uid}`);
   }
 
   /** The mount stays when the agent stops, so that users can still read their results. */

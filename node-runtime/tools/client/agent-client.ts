@@ -130,6 +130,17 @@ export async function makeOuter(): Promise<void> {
   await call('POST', '/v1/outer', { socket: PATHS.innerSocket });
 }
 
+/** Mounts the caller's store into the job that this process is in, and keeps that job at home. @throws PlumpError */
+export async function openStoreInJob(): Promise<void> {
+  await call('POST', '/v1/submissions/open', { socket: PATHS.innerSocket });
+}
+
+/** Returns all of the user's jobs with their PIDs at home, also in a job that has opened her store. */
+export function ownJobs(): ReturnType<JobsClient['list']> {
+  const route = usualSocket() === PATHS.innerSocket ? '/v1/submissions/jobs' : '/v1/jobs';
+  return jobsClient((method) => call(method, route)).list();
+}
+
 /** Only a job that always stays at home sees /run. */
 function usualSocket(): string {
   return isInsideJob() && !existsSync(PATHS.run) ? PATHS.innerSocket : PATHS.agentSocket;

@@ -9,6 +9,8 @@ export function runOtherProgram([name, ...args]: readonly string[]): Promise<num
   const slurm = SLURM_COMMANDS.find((command) => command === name);
   if (slurm !== undefined)
     return import('./slurm/run-slurm-command.ts').then((code) => code.runSlurmCommand(slurm, args));
+  if (name === C_CONSTANTS.SLURM_ALLOCATION_COMMAND)
+    return import('./slurm/allocation.ts').then((code) => code.runAllocation(args));
   if (name === C_CONSTANTS.RUN_DEFAULTS_COMMAND) return printRunDefaults();
   if (name === INTERNAL_COMMANDS.supervisor)
     return import('./supervisor.ts').then((code) => code.runSupervisor()).then(exit);

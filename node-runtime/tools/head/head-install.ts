@@ -18,6 +18,7 @@ import {
   missingDirectories,
   removeEmptyDirectories,
   removeLinks,
+  slurmProfileLinks,
 } from './head-links.ts';
 import { headService, type RemovalOptions } from './head-service.ts';
 import {
@@ -164,7 +165,10 @@ export async function prepareHead(
   units: { readonly keepsEdits: boolean },
   say: (line: string) => void,
 ): Promise<void> {
-  const links = isPackaged() ? linksBesidePackage(names) : linksOfTree(names, say);
+  const links = [
+    ...(isPackaged() ? linksBesidePackage(names) : linksOfTree(names, say)),
+    ...slurmProfileLinks(HEAD_TREE),
+  ];
   const files = links.map(({ at }) => at);
   // The record comes first, so that an interruption leaves no link that `leave` does not know.
   addToRecord({ links: files, folders: missingDirectories(files) });

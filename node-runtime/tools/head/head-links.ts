@@ -1,6 +1,8 @@
 // Creates and removes the symbolic links from /usr/local into a head's program tree.
 import { existsSync, lstatSync, mkdirSync, readlinkSync, rmdirSync, rmSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
+import { SLURM_PROFILE } from '../../common/model/job/submission.ts';
+import { isReadOnly } from './relocate-tree.ts';
 
 /** A symbolic link at the path `at` that points to `to`. */
 export interface HeadLink {
@@ -44,6 +46,12 @@ export function headLinks(
     ...available.map((name) => ({ at: path.join(local, 'bin', name), to: program })),
     ...help.filter(({ at }) => !entryExists(at)),
   ];
+}
+
+/** Returns the link that lets a login shell in a Slurm job find Slurm's commands, if it is missing and possible. */
+export function slurmProfileLinks(tree: string): HeadLink[] {
+  const link = { at: '/etc/profile.d/plumpos-slurm.sh', to: path.join(tree, SLURM_PROFILE) };
+  return existsSync(link.to) && !entryExists(link.at) && !isReadOnly('/etc') ? [link] : [];
 }
 
 /** Returns the missing parent directories of these files, outermost first. */

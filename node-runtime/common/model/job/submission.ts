@@ -8,7 +8,10 @@ export const BUSY_MARKER = 'busy';
 export const INTERNAL_COMMANDS = { supervisor: 'internal-supervisor', sweep: 'internal-sweep' } as const;
 
 /** Each is a link to `plumpos` in the directory `slurm` of a head's programs. */
-export const SLURM_COMMANDS = ['sbatch', 'squeue', 'scancel', 'sacct'] as const;
+export const SLURM_COMMANDS = ['sbatch', 'squeue', 'scancel', 'sacct', 'sinfo', 'scontrol'] as const;
+
+/** The file of a head's programs that /etc/profile.d links to. */
+export const SLURM_PROFILE = 'slurm-profile.sh';
 
 /** The most jobs in one array. */
 export const MAX_ARRAY_JOBS = 100_000;

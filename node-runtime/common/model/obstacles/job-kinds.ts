@@ -17,6 +17,8 @@ export const PIN_KINDS = {
     remedy: 'leave out --net host, and use --publish for its ports',
   },
   'outer-job': { text: 'it has started jobs of its own, whose deputies run inside it' },
+  'uses-store': { text: "it has used its user's store of Slurm jobs, which only home has" },
+  'submits-jobs': { text: 'it has submitted Slurm jobs' },
   'needs-home': { text: 'it uses {path}: {cause}' },
 } as const satisfies Record<string, KindRow>;
 

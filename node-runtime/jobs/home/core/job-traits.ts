@@ -15,6 +15,7 @@ export function traitsOf(clock: Clock, job: Job): JobTraits {
     ...(options.sameCpu === true && { sameCpu: true }),
     ...(options.isa && { isaLevel: options.isa.level }),
     ...(avoids.length > 0 && { avoids }),
+    ...(pinned.some(({ kind }) => kind === 'submits-jobs') && { yieldsCpus: true }),
     ...(job.expected && { expected: job.expected }),
     ageMs: Math.max(0, Math.round(clock.wall() - startedAt)),
     ...(moved === undefined ? {} : { movedMs: Math.max(0, Math.round(clock.now() - moved)) }),

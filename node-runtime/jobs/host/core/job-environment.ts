@@ -1,5 +1,6 @@
 // The parts of a job's environment that stand in for things of its home: directories, services and descriptors.
 import type { Extra, JobSpec } from '../../../common/model/job/job-spec.ts';
+import { variablesAtLaunch } from '../../../common/model/job/slurm-launch.ts';
 import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 
 /** The mount point of `run --scratch`. */
@@ -15,7 +16,7 @@ export function extraRecords({ extras = [] }: JobSpec): (readonly [key: string, 
 }
 
 /** Returns the shim's records for the job's forwarded services and its variables. */
-export function environmentRecords(spec: JobSpec): (readonly [key: string, value: string])[] {
+export function environmentRecords(spec: JobSpec, nowMs: number): (readonly [key: string, value: string])[] {
   const valueOf = (key: string) => spec.env.find((entry) => entry.startsWith(`${key}=`))?.slice(key.length + 1);
   const runtime = valueOf('XDG_RUNTIME_DIR') ?? '';
   // Only a job that stays at home sees /run. An inner job inherits the variable of a job that does not.
@@ -25,13 +26,16 @@ export function environmentRecords(spec: JobSpec): (readonly [key: string, value
     ...(lacksRuntime && { XDG_RUNTIME_DIR: RUNTIME_DIRECTORY }),
     ...(hasAgent && { SSH_AUTH_SOCK: C_CONSTANTS.SSH_AGENT_SOCKET }),
     ...(spec.scratch === true && { TMPDIR: SCRATCH_DIRECTORY }),
+    ...variablesAtLaunch(valueOf, Number(spec.cores) || 1, nowMs),
   });
   const kept = spec.env.filter((entry) => !replaced.some(([key]) => entry.startsWith(`${key}=`)));
   const ports = [...(spec.forward ?? []), ...(hasAgent ? [SSH_AGENT_PORT] : [])];
   return [
     ...ports.map((port) => ['forward', String(port)] as const),
     ...(lacksRuntime ? [['runtime', RUNTIME_DIRECTORY] as const] : []),
-    ...[...kept, ...replaced.map(([key, value]) => `${key}=${value}`)].map((variable) => ['env', variable] as const),
+    ...[...kept, ...replaced.flatMap(([key, value]) => (value === undefined ? [] : `${key}=${value}`))].map(
+      (variable) => ['env', variable] as const,
+    ),
   ];
 }
 

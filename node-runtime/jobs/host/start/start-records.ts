@@ -42,6 +42,6 @@ export function programRecords({ spec, record }: Guest): ShimRecord[] {
     ...(spec.ignore === undefined ? [] : [['ignore', spec.ignore] as const]),
     ...spec.argv.map((argument) => ['arg', argument] as const),
     ...(borrowsDescriptors(spec) ? [] : extraRecords(spec)),
-    ...environmentRecords(spec),
+    ...environmentRecords(spec, Date.now()),
   ];
 }

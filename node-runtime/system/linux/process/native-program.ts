@@ -16,6 +16,7 @@ export const FREEZE = nativeProgram('freeze');
 export const GUARD = nativeProgram('guard');
 export const HOMEFS_PROGRAM = nativeProgram('homefs');
 export const LOG_GATE = nativeProgram('log-gate');
+export const MOUNT_STORE = nativeProgram('mount-store');
 export const MFS_PROGRAM = nativeProgram('mfs');
 export const CRIU_PROBE = nativeProgram('criu-probe');
 export const CALIBRATE = nativeProgram('calibrate');

@@ -34,6 +34,10 @@ CREATE TABLE endedLaunches (number INTEGER PRIMARY KEY, launch TEXT NOT NULL) ST
 CREATE TABLE outputs (number INTEGER NOT NULL, seq INTEGER NOT NULL, position INTEGER NOT NULL, start INTEGER NOT NULL,
   end INTEGER NOT NULL, PRIMARY KEY (number, seq)) STRICT, WITHOUT ROWID;
 CREATE TABLE waits (number INTEGER PRIMARY KEY, reason TEXT NOT NULL) STRICT;`,
+  `
+CREATE TABLE steps (id INTEGER NOT NULL, step INTEGER NOT NULL, started INTEGER NOT NULL, ended INTEGER,
+  status INTEGER NOT NULL, signal INTEGER NOT NULL, tasks INTEGER NOT NULL, cpus INTEGER NOT NULL, name TEXT NOT NULL,
+  PRIMARY KEY (id, step)) STRICT, WITHOUT ROWID;`,
 ];
 const VERSION = SCHEMA_STEPS.length;
 
@@ -61,8 +65,8 @@ export class Store implements Disposable {
   }
 
   /** Returns the calling user's store, or undefined if she has never submitted anything. */
-  static existing(): Store | undefined {
-    return existsSync(path.join(ownDirectory(), FILE_NAME)) ? new Store() : undefined;
+  static existing(directory = ownDirectory()): Store | undefined {
+    return existsSync(path.join(directory, FILE_NAME)) ? new Store(directory) : undefined;
   }
 
   all<Row>(sql: string, ...values: SQLInputValue[]): Row[] {

@@ -5,7 +5,6 @@ import type { Readable } from 'node:stream';
 import { bytesOf } from '../../../common/base/byte-text.ts';
 import { messageOf } from '../../../common/base/errors.ts';
 import type { Io } from '../../../common/cli/verb.ts';
-import { SRUN_CALL } from '../../../common/guesses/program-text.ts';
 import { usage } from './getopt.ts';
 
 /** Slurm's default limit. */
@@ -56,8 +55,6 @@ function problemOf(text: string): string | undefined {
   if (!text.startsWith('#!'))
     return 'This does not look like a batch script. The first line must start with #! followed by the path to an interpreter, such as #!/bin/sh';
   if (text.includes('\0')) return 'Batch script contains a NUL byte';
-  const step = text.split('\n').findIndex((line) => SRUN_CALL.test(line));
-  if (step >= 0) return `line ${step + 1} of the script calls srun, which PlumpOS lacks; start the program directly`;
   return /\r\n|^[^\n]*\r/.test(text)
     ? 'Batch script contains DOS line breaks (\\r\\n) instead of UNIX line breaks (\\n)'
     : undefined;

@@ -2,7 +2,7 @@
 import type { Store } from '../../client/store/store.ts';
 import { usage } from './getopt.ts';
 
-const TYPES = ['afterok', 'afterany', 'afternotok'] as const;
+const TYPES = ['after', 'afterok', 'afterany', 'afternotok'] as const;
 
 interface Condition {
   readonly type: (typeof TYPES)[number];
@@ -16,6 +16,14 @@ export interface Dependency {
   /** One condition is enough. */
   readonly isAny: boolean;
   readonly conditions: readonly Condition[];
+  /** The job waits for the user's earlier jobs with its name. */
+  readonly isSingleton?: boolean;
+}
+
+/** The part of a job that its dependency is about. */
+interface Dependent {
+  readonly number: number;
+  readonly definition: { readonly name: string; readonly dependency?: Dependency | undefined };
 }
 
 export type Outcome = 'met' | 'open' | 'never';
@@ -25,11 +33,13 @@ export function parseDependency(text: string): Dependency | undefined {
   if (text === '') return undefined;
   const invalid = () =>
     usage(
-      `Job dependency problem: '${text}' is not like afterok:12:13 or afterany:12; the types are ${TYPES.join(', ')}`,
+      `Job dependency problem: '${text}' is not like afterok:12:13 or afterany:12; the types are ${TYPES.join(', ')} and singleton`,
     );
   if (text.includes(',') && text.includes('?')) throw invalid();
   let type: Condition['type'] = 'afterany';
-  const conditions = text.split(/[,?]/).flatMap((part) => {
+  const parts = text.split(/[,?]/);
+  const conditions = parts.flatMap((part) => {
+    if (part === 'singleton') return [];
     const words = part.split(':');
     const named = TYPES.find((each) => each === words[0]);
     if (named !== undefined && words.length === 1) throw invalid();
@@ -41,7 +51,7 @@ export function parseDependency(text: string): Dependency | undefined {
       return { type, id: Number(id), index: index === undefined ? undefined : Number(index) };
     });
   });
-  return { text, isAny: text.includes('?'), conditions };
+  return { text, isAny: text.includes('?'), conditions, isSingleton: parts.includes('singleton') };
 }
 
 /** @throws PlumpError PLUMP_USAGE if a condition names no job of the user */
@@ -51,14 +61,23 @@ export function checkDependency(store: Store | undefined, { conditions }: Depend
     throw usage(`Job dependency problem: you have no job ${[unknown.id, unknown.index ?? []].flat().join('_')}`);
 }
 
-export function outcomeOf(store: Store, dependency: Dependency | undefined): Outcome {
+export function outcomeOf(store: Store, job: Dependent): Outcome {
+  const { dependency } = job.definition;
   if (dependency === undefined) return 'met';
   const outcomes = dependency.conditions.map((condition) => conditionOutcome(condition, statesOf(store, condition)));
+  if (dependency.isSingleton === true) outcomes.push(hasNamesake(store, job) ? 'open' : 'met');
   const order: readonly Outcome[] = dependency.isAny ? ['met', 'open'] : ['never', 'open', 'met'];
   return order.find((outcome) => outcomes.includes(outcome)) ?? 'never';
 }
 
+function hasNamesake(store: Store, { number, definition }: Dependent): boolean {
+  const sql = `SELECT 1 FROM tasks JOIN jobs USING (number) WHERE ended IS NULL AND number != ?1
+    AND (number < ?1 OR started IS NOT NULL) AND definition ->> 'name' = ?2 LIMIT 1`;
+  return store.all(sql, number, definition.name).length > 0;
+}
+
 function conditionOutcome({ type }: Condition, states: readonly string[]): Outcome {
+  if (type === 'after') return states.includes('PENDING') ? 'open' : 'met';
   const ended = states.filter((state) => !['PENDING', 'RUNNING', 'COMPLETING'].includes(state));
   const hasFailed = ended.some((state) => state !== 'COMPLETED');
   if (states.length === 0 || (type === 'afterok' && hasFailed)) return 'never';

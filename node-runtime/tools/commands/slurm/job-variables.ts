@@ -1,4 +1,7 @@
 // The environment of a Slurm job: what --export selects, and the SLURM_* variables.
+import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
+import { launchVariable } from '../../../common/model/job/slurm-launch.ts';
+import { PROGRAM_TREE } from '../../../system/linux/process/program-tree.ts';
 import type { Variables } from '../sweeps/surroundings.ts';
 import type { ArrayIndexes } from './array-indexes.ts';
 import type { JobNeeds } from './job-needs.ts';
@@ -11,8 +14,17 @@ const LOGIN_PATH = '/usr/local/bin:/usr/bin:/bin';
 /** The caller's PLUMPOS_* options also apply to the job, apart from the variables that carry shell functions. */
 const ALWAYS_EXPORTED = /^(?:SLURM_|PLUMPOS_(?!FUNCTION_))/;
 
+/** What a job and its step have been given must not size the steps of a job that they submit. */
+const OF_OUTER_JOB =
+  /^(?:SLURM_(?:STEP|NTASKS|NPROCS$|CPUS_PER_TASK$|MEM_PER_|OVERCOMMIT$|OPEN_MODE$|RESTART_COUNT$|JOB_DEPENDENCY$|TMPDIR$)|PMIX?_)/;
+/** What a shell searches if it gets no PATH. */
+const SHELL_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+const SLURM_DIRECTORY = `${PROGRAM_TREE}/slurm`;
+
 /** A value that --export names overrides the caller's. */
-export function exportedVariables(env: Variables, list = 'ALL'): Variables {
+export function exportedVariables(caller: Variables, list = 'ALL'): Variables {
+  const isInJob = C_CONSTANTS.SLURM_BIN_VARIABLE in caller;
+  const env = Object.entries(caller).filter(([name]) => !isInJob || !OF_OUTER_JOB.test(name));
   // A comma inside quotes belongs to the value.
   const items: readonly string[] = list.match(/(?:[^,"']|"[^"]*"|'[^']*'|["'])+/g) ?? [];
   const has = (keyword: string) => items.some((item) => item.toUpperCase() === keyword);
@@ -24,14 +36,14 @@ export function exportedVariables(env: Variables, list = 'ALL'): Variables {
   });
   return {
     ...(!has('ALL') && !has('NIL') && { PATH: LOGIN_PATH }),
-    ...Object.fromEntries([...Object.entries(env).filter(([name]) => isKept(name)), ...assigned]),
+    ...Object.fromEntries([...env.filter(([name]) => isKept(name)), ...assigned]),
   };
 }
 
 /** The variables that all jobs of one submission share. A job always has its home's host name. */
 export function submissionVariables(
-  { name, user, dependency }: Definition,
-  { tasks, cpus, memoryMB }: JobNeeds,
+  { name, user, dependency }: Pick<Definition, 'name' | 'user' | 'dependency'>,
+  { tasks, cpusPerTask, cpus, memoryMB }: JobNeeds,
   options: SbatchOptions,
   { host, cwd, array }: { readonly host: string; readonly cwd: string; readonly array: ArrayIndexes | undefined },
 ): Variables {
@@ -56,7 +68,11 @@ export function submissionVariables(
     SLURM_LOCALID: 0,
     SLURM_CPUS_ON_NODE: cpus,
     SLURM_JOB_CPUS_PER_NODE: cpus,
-    SLURM_CPUS_PER_TASK: options['cpus-per-task'] === undefined ? undefined : cpus / tasks,
+    SLURM_CPUS_PER_TASK: options['cpus-per-task'] === undefined ? undefined : cpusPerTask,
+    SLURM_NTASKS_PER_NODE: options['ntasks-per-node'] && Number(options['ntasks-per-node']),
+    SLURM_OVERCOMMIT: options.overcommit === undefined ? undefined : 1,
+    SLURM_OPEN_MODE: options['open-mode']?.[0]?.toLowerCase(),
+    SLURM_GTIDS: 0,
     SLURM_TASKS_PER_NODE: tasks,
     SLURM_NTASKS: hasTasks ? tasks : undefined,
     SLURM_NPROCS: hasTasks ? tasks : undefined,
@@ -67,6 +83,16 @@ export function submissionVariables(
     SLURM_ARRAY_TASK_MAX: array?.indexes.at(-1),
     SLURM_ARRAY_TASK_STEP: array?.step,
   });
+}
+
+/** The variables that belong to the release that starts the job, which may be later than its submission. */
+export function startVariables({ PATH = SHELL_PATH }: Variables, minutes: number | undefined): Variables {
+  const isFirst = PATH.startsWith(`${SLURM_DIRECTORY}:`);
+  return {
+    ...launchVariable(minutes),
+    [C_CONSTANTS.SLURM_BIN_VARIABLE]: SLURM_DIRECTORY,
+    ...(!isFirst && { PATH: `${SLURM_DIRECTORY}:${PATH}` }),
+  };
 }
 
 export function taskVariables({ id, number, arrayIndex, restarts }: Task): Variables {

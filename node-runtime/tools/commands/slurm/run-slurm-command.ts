@@ -1,19 +1,20 @@
-// Runs sbatch, squeue, scancel or sacct, and reports its errors as Slurm does.
+// Runs one of Slurm's commands, and reports its errors as Slurm does.
 import { withoutControls } from '../../../common/base/controls.ts';
 import { EXIT, messageOf, PlumpError } from '../../../common/base/errors.ts';
 import { VERSION } from '../../../common/base/version.ts';
 import { optionLines } from '../../../common/cli/help.ts';
 import { processIo } from '../../../common/cli/process-io.ts';
+import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 import type { SLURM_COMMANDS } from '../../../common/model/job/submission.ts';
 import { getopt } from './getopt.ts';
 import { sacct } from './sacct.ts';
 import { sbatch } from './sbatch.ts';
 import { scancel } from './scancel.ts';
+import { scontrol } from './scontrol.ts';
+import { sinfo } from './sinfo.ts';
 import { squeue } from './squeue.ts';
 
-const COMMANDS = { sbatch, squeue, scancel, sacct };
-/** The release of Slurm whose manual pages these commands follow. Workflow tools read it from --version. */
-const SLURM_VERSION = '24.11.0';
+const COMMANDS = { sbatch, squeue, scancel, sacct, sinfo, scontrol };
 const COMMON_OPTIONS = {
   help: { type: 'flag', help: 'show this help' },
   version: { type: 'flag', short: 'V', help: 'show the version' },
@@ -24,10 +25,10 @@ export async function runSlurmCommand(name: (typeof SLURM_COMMANDS)[number], arg
   const table = { ...command.options, ...COMMON_OPTIONS };
   try {
     const parsed = getopt(table, args, command.stopAtWord);
-    if (parsed.given.help !== undefined)
+    if (parsed.given.help !== undefined || 'usage' in parsed.given)
       io.out(`${[`Usage: ${name} [OPTIONS] ${command.words}`.trimEnd(), '', ...optionLines(table)].join('\n')}\n`);
     else if (parsed.given.version !== undefined)
-      io.out(`slurm ${SLURM_VERSION} (the commands of PlumpOS ${VERSION})\n`);
+      io.out(`slurm ${C_CONSTANTS.SLURM_VERSION} (the commands of PlumpOS ${VERSION})\n`);
     else return await command.run(parsed, io);
     return EXIT.done;
   } catch (error) {

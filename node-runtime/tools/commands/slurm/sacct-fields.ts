@@ -2,32 +2,34 @@
 import { type Line, memoryText, spanText, timeText } from './task-lines.ts';
 import { PARTITION } from './tasks.ts';
 
-/** A job's own line, or the line of its step `batch`, which has what the script used. */
+/** A job's own line, that of its step `batch`, which has what the whole job used, or that of a step of srun. */
 export interface Entry extends Line {
-  readonly isStep: boolean;
+  readonly step?: { readonly id: string; readonly name: string; readonly tasks: number; readonly cpus: number };
+  /** The value of --units. */
+  readonly unit: string | undefined;
 }
 
 /** The default width, which is negative for a column that is aligned left, and the value. */
 type Field = readonly [width: number, value: (entry: Entry) => string | number];
 
-const ofJob = (value: Field[1]) => (entry: Entry) => (entry.isStep ? '' : value(entry));
-const ofStep = (value: Field[1]) => (entry: Entry) => (entry.isStep ? value(entry) : '');
-const stepSuffix = ({ isStep }: Entry) => (isStep ? '.batch' : '');
-const allocatedCpus = ({ started, definition }: Entry) => (started === null ? 0 : definition.cpus);
+const ofJob = (value: Field[1]) => (entry: Entry) => (entry.step ? '' : value(entry));
+const ofStep = (value: Field[1]) => (entry: Entry) => (entry.step ? value(entry) : '');
+const stepSuffix = ({ step }: Entry) => (step ? `.${step.id}` : '');
+const allocatedCpus = ({ started, step, definition }: Entry) => (started === null ? 0 : (step ?? definition).cpus);
 
 export const FIELDS: Readonly<Record<string, Field>> = {
   JobID: [-12, (entry) => entry.shownId + stepSuffix(entry)],
   JobIDRaw: [-12, (entry) => entry.id + stepSuffix(entry)],
-  JobName: [10, ({ isStep, definition }) => (isStep ? 'batch' : definition.name)],
+  JobName: [10, ({ step, definition }) => (step ?? definition).name],
   User: [9, ofJob(({ definition }) => definition.user)],
   Partition: [10, ofJob(() => PARTITION)],
   Cluster: [10, () => PARTITION],
   Account: [10, () => ''],
   AllocCPUS: [10, allocatedCpus],
-  NCPUS: [10, ({ definition }) => definition.cpus],
+  NCPUS: [10, ({ step, definition }) => (step ?? definition).cpus],
   ReqCPUS: [8, ({ definition }) => definition.cpus],
   NNodes: [8, () => 1],
-  NTasks: [8, ofStep(() => 1)],
+  NTasks: [8, ({ step }) => step?.tasks ?? ''],
   NodeList: [15, ({ host }) => host ?? 'None assigned'],
   State: [10, stateText],
   ExitCode: [8, ({ status, signal }) => `${status ?? 0}:${signal ?? 0}`],
@@ -44,15 +46,37 @@ export const FIELDS: Readonly<Record<string, Field>> = {
   ],
   CPUTime: [10, (entry) => spanText(entry.seconds * allocatedCpus(entry))],
   TotalCPU: [10, ({ cpuMs }) => cpuText(cpuMs ?? 0)],
-  ReqMem: [10, ofJob(({ definition }) => memoryText(definition.memoryMB))],
-  MaxRSS: [10, ofStep(({ peakBytes }) => (peakBytes === null ? '' : `${Math.ceil(peakBytes / 1024)}K`))],
+  ReqMem: [10, ofJob(requestedMemory)],
+  MaxRSS: [
+    10,
+    ofStep(({ peakBytes, unit }) => (peakBytes === null ? '' : sizeText(Math.ceil(peakBytes / 1024), unit ?? 'K'))),
+  ],
   WorkDir: [20, ofJob(({ definition }) => definition.directory)],
+  // An abbreviation means the first field that it fits, so new fields come last.
+  AllocTRES: [10, (entry) => (entry.started === null ? '' : resourcesText(entry, allocatedCpus(entry)))],
+  ReqTRES: [10, ofJob((entry) => resourcesText(entry, entry.definition.cpus))],
 };
 
+export const UNITS = ['K', 'M', 'G', 'T', 'P'];
+
+function sizeText(kibibytes: number, unit: string): string {
+  const size = kibibytes / 1024 ** UNITS.indexOf(unit);
+  return `${Number.isInteger(size) ? size : size.toFixed(2)}${unit}`;
+}
+
+function requestedMemory({ definition: { memoryMB }, unit }: Entry): string {
+  return unit === undefined || memoryMB === undefined ? memoryText(memoryMB) : sizeText(1024 * memoryMB, unit);
+}
+
+function resourcesText(entry: Entry, cpus: number): string {
+  const memory = entry.definition.memoryMB === undefined ? '' : `mem=${requestedMemory(entry)},`;
+  return `${entry.step ? '' : `billing=${cpus},`}cpu=${cpus},${memory}node=1`;
+}
+
 /** Slurm's accounting has no state COMPLETING, and names the user who has cancelled a job. */
-function stateText({ state, isStep }: Entry): string {
+function stateText({ state, step }: Entry): string {
   if (state === 'COMPLETING') return 'RUNNING';
-  if (isStep) return state === 'TIMEOUT' ? 'CANCELLED' : state;
+  if (step) return state === 'TIMEOUT' ? 'CANCELLED' : state;
   return state === 'CANCELLED' ? `CANCELLED by ${process.getuid?.()}` : state;
 }
 

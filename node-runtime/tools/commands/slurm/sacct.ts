@@ -1,10 +1,11 @@
 // sacct: lists the user's Slurm jobs with their results and what they have used.
 import { withoutControls } from '../../../common/base/controls.ts';
 import { EXIT } from '../../../common/base/errors.ts';
-import { Store } from '../../client/store/store.ts';
-import { type Given, listOf, usage } from './getopt.ts';
-import { type Entry, FIELDS } from './sacct-fields.ts';
+import { type Given, listOf, usage, yielding } from './getopt.ts';
+import { stepEntries } from './sacct-entries.ts';
+import { type Entry, FIELDS, UNITS } from './sacct-fields.ts';
 import { defineSlurmCommand } from './slurm-command.ts';
+import { existingStore } from './store-in-job.ts';
 import { idsOf, taskFilter, tasksOfIds } from './task-filter.ts';
 import { linesOf, timeText } from './task-lines.ts';
 import { readTasks } from './tasks.ts';
@@ -30,7 +31,7 @@ const OPTIONS = {
     help: 'the start of the period, as 2026-12-31T08:00 or now-2days',
   },
   endtime: { type: 'string', short: 'E', value: 'TIME', help: 'its end' },
-  allocations: { type: 'flag', short: 'X', help: 'leave out the lines of the step batch' },
+  allocations: { type: 'flag', short: 'X', help: 'leave out the lines of steps' },
   array: { type: 'flag', help: 'show each pending job of an array on its own line' },
   format: { type: 'string', short: 'o', value: 'FIELD[%WIDTH],…', help: 'the columns' },
   helpformat: { type: 'flag', short: 'e', help: 'list the fields' },
@@ -41,6 +42,7 @@ const OPTIONS = {
   delimiter: { type: 'string', value: 'TEXT', help: 'use this in place of |' },
   allusers: { type: 'flag', short: 'a', help: 'ignored' },
   clusters: { type: 'string', short: 'M', help: 'ignored' },
+  ...yielding({ units: { type: 'string', value: 'K|M|G|T|P', help: 'the unit of memory' } }),
 } as const;
 
 interface Column {
@@ -61,18 +63,32 @@ export const sacct = defineSlurmCommand({
     const usual = given.brief === undefined ? io.env['SACCT_FORMAT'] || DEFAULT_FORMAT : BRIEF_FORMAT;
     const columns = (listOf(given.format ?? usual) ?? []).map(columnOf);
     const [isWanted, { from, to }] = [taskFilter({ ...given, states: given.state }), periodOf(given)];
-    using store = Store.existing();
+    using store = await existingStore();
     const ids = idsOf(given.jobs === undefined ? [] : [given.jobs]);
     const all = ids.length > 0 ? tasksOfIds(store, ids) : readTasks(store, 'ended IS NULL OR ended >= ?', from);
     const tasks = all.filter((task) => isWanted(task) && task.submitted <= to && (task.ended ?? Infinity) >= from);
-    const entries = (await linesOf(store, tasks, given.array === undefined)).flatMap((line): Entry[] => [
-      { ...line, isStep: false },
-      ...(line.started === null || given.allocations !== undefined ? [] : [{ ...line, isStep: true }]),
-    ]);
+    const unit = given.units?.toUpperCase();
+    if (unit !== undefined && !UNITS.includes(unit))
+      throw usage(`Invalid unit type '${given.units}': use one of ${UNITS.join(', ')}`);
+    const isAskedFor = stepFilter(ids);
+    const entries = (await linesOf(store, tasks, given.array === undefined)).flatMap((line): Entry[] => {
+      const job = { ...line, unit };
+      return [job, ...(given.allocations === undefined ? stepEntries(store, job).filter(isAskedFor) : [])];
+    });
     io.out(tableOf(columns, entries, given));
     return EXIT.done;
   },
 });
+
+/** An id such as `12.0` selects that step beside the job's own line. Any other id of the job selects all steps. */
+function stepFilter(ids: readonly string[]): (entry: Entry) => boolean {
+  const parsed = ids.map((id) => /^(.*?)(?:\.(\d+))?$/.exec(id)?.slice(1) ?? []);
+  if (parsed.every(([, step]) => step === undefined)) return () => true;
+  return ({ id, number, shownId, step }) => {
+    const asked = parsed.filter(([job = '']) => [`${id}`, `${number}`, shownId].includes(job));
+    return asked.length === 0 || asked.some(([, wanted]) => wanted === undefined || wanted === step?.id);
+  };
+}
 
 /** A name may be abbreviated, and its case does not matter. */
 function columnOf(text: string): Column {

@@ -2,41 +2,8 @@
 import { messageOf } from '../../../common/base/errors.ts';
 import type { OptionTable } from '../../../common/cli/options.ts';
 import type { Io } from '../../../common/cli/verb.ts';
-import { type Given, getopt, usage } from './getopt.ts';
-
-const ignored = { type: 'string', help: 'ignored with a notice' } as const;
-const noGpu = { type: 'string', help: 'refused, because jobs have no GPU' } as const;
-
-/** They only name something of a site, or tune its scheduler. */
-export const IGNORED_OPTIONS = {
-  partition: { ...ignored, short: 'p' },
-  account: { ...ignored, short: 'A' },
-  qos: { ...ignored, short: 'q' },
-  clusters: { ...ignored, short: 'M' },
-  reservation: ignored,
-  wckey: ignored,
-  comment: ignored,
-  'mail-type': ignored,
-  'mail-user': ignored,
-  constraint: { ...ignored, short: 'C' },
-  hint: ignored,
-  'threads-per-core': ignored,
-  'ntasks-per-core': ignored,
-  tmp: ignored,
-  nice: { ...ignored, implied: '' },
-  'no-kill': { ...ignored, implied: '' },
-  'get-user-env': { ...ignored, implied: '' },
-} as const;
-
-export const GPU_OPTIONS = {
-  gres: noGpu,
-  gpus: { ...noGpu, short: 'G' },
-  'gpus-per-node': noGpu,
-  'gpus-per-task': noGpu,
-  'gpus-per-socket': noGpu,
-  'cpus-per-gpu': noGpu,
-  'mem-per-gpu': noGpu,
-} as const;
+import { type Given, getopt, usage, yielding } from './getopt.ts';
+import { GPU_OPTIONS, IGNORED_OPTIONS, REFUSED_OPTIONS } from './unused-options.ts';
 
 export const SBATCH_OPTIONS = {
   'job-name': { type: 'string', short: 'J', value: 'NAME', help: "the job's name (default: that of the script)" },
@@ -58,13 +25,17 @@ export const SBATCH_OPTIONS = {
   mem: { type: 'string', value: 'SIZE', help: 'reserve this much memory, in MB or with K, M, G or T' },
   'mem-per-cpu': { type: 'string', value: 'SIZE', help: 'the same for each CPU' },
   time: { type: 'string', short: 't', value: 'TIME', help: 'the time limit, as MM, HH:MM:SS or D-HH' },
-  signal: { type: 'string', value: 'B:SIGNAL[@SECONDS]', help: 'signal the script before its time limit' },
+  signal: {
+    type: 'string',
+    value: '[B:]SIGNAL[@SECONDS]',
+    help: 'signal the steps, or with B: the script, before the time limit',
+  },
   array: { type: 'string', short: 'a', value: 'INDEXES[%N]', help: 'run one job for each index, at most N at a time' },
   dependency: {
     type: 'string',
     short: 'd',
     value: 'TYPE:ID…',
-    help: 'wait for other jobs: afterok, afterany or afternotok',
+    help: 'wait for other jobs: after, afterok, afterany, afternotok or singleton',
   },
   'kill-on-invalid-dep': { type: 'string', value: 'yes|no', help: 'cancel the job if its dependency fails' },
   nodelist: { type: 'string', short: 'w', value: 'NODE', help: 'use only this member' },
@@ -76,8 +47,24 @@ export const SBATCH_OPTIONS = {
   parsable: { type: 'flag', help: "print only the job's id" },
   quiet: { type: 'flag', short: 'Q', help: 'print only errors' },
   wait: { type: 'flag', short: 'W', help: "wait for the job's end, and exit with its status" },
+  ...yielding({
+    begin: {
+      type: 'string',
+      short: 'b',
+      value: 'TIME',
+      help: 'start no earlier than now+2hours, 22:00 or 2026-12-31T22:00',
+    },
+    mincpus: { type: 'string', value: 'N', help: 'reserve at least this many CPUs' },
+    overcommit: { type: 'flag', short: 'O', help: 'let all tasks share the CPUs of one' },
+    'tasks-per-node': { type: 'string', value: 'N', help: 'the same as --ntasks-per-node' },
+    'tres-per-task': { type: 'string', value: 'cpu=N', help: 'the same as --cpus-per-task' },
+    'test-only': { type: 'flag', help: 'check the job, and do not submit it' },
+    'ignore-pbs': { type: 'flag', help: 'do not mention #PBS and #BSUB lines, which are never obeyed' },
+    usage: { type: 'flag', short: 'h', help: 'show this help' },
+  }),
   ...IGNORED_OPTIONS,
   ...GPU_OPTIONS,
+  ...REFUSED_OPTIONS,
 } as const satisfies OptionTable;
 
 export type SbatchOptions = Given<typeof SBATCH_OPTIONS>;
@@ -107,9 +94,24 @@ export function mergeOptions(script: string, env: Io['env'], commandLine: Sbatch
     Object.entries<string>,
   )) {
     delete merged[RIVALS[name] ?? ''];
-    merged[name] = value;
+    Object.assign(merged, withoutAlias(name, value));
   }
   return merged;
+}
+
+function withoutAlias(name: string, value: string): Record<string, string> {
+  if (name === 'tasks-per-node') return { 'ntasks-per-node': value };
+  if (name !== 'tres-per-task') return { [name]: value };
+  const [, cpus] = /^cpu[=:](\d+)$/.exec(value) ?? [];
+  if (cpus === undefined)
+    throw usage(`--tres-per-task=${value} is refused: PlumpOS gives tasks only CPUs, as in cpu=2`);
+  return { 'cpus-per-task': cpus };
+}
+
+/** Returns the numbers of the lines that Slurm takes as directives and PlumpOS does not. */
+export function unreadDirectives(script: string, options: SbatchOptions): number[] {
+  const unread = options['ignore-pbs'] === undefined ? /^#(?:SBATCH-|(?:PBS|BSUB)\s)/ : /^#SBATCH-/;
+  return headerOf(script).flatMap((line, index) => (unread.test(line) ? index + 1 : []));
 }
 
 function fromEnvironment(env: Io['env']): SbatchOptions {
@@ -124,10 +126,14 @@ function fromEnvironment(env: Io['env']): SbatchOptions {
 }
 
 /** The directives end at the first line that is neither a comment nor blank. */
-function directivesOf(script: string): SbatchOptions[] {
+function headerOf(script: string): string[] {
   const lines = script.split('\n');
   const end = lines.findIndex((line) => !/^\s*(?:#|$)/.test(line));
-  return lines.slice(0, end < 0 ? undefined : end).flatMap((line, index) => {
+  return lines.slice(0, end < 0 ? undefined : end);
+}
+
+function directivesOf(script: string): SbatchOptions[] {
+  return headerOf(script).flatMap((line, index) => {
     if (!/^#SBATCH(?:\s|$)/.test(line)) return [];
     try {
       const { given, words } = getopt(SBATCH_OPTIONS, wordsOf(line.slice('#SBATCH'.length)));

@@ -8,19 +8,25 @@ import { withoutControls } from '../../../common/base/controls.ts';
 import { EXIT } from '../../../common/base/errors.ts';
 import { pollUntil } from '../../../common/base/poll-until.ts';
 import type { Io } from '../../../common/cli/verb.ts';
+import { lineThatHidesSlurm, submitsJobs } from '../../../common/guesses/submitting-script.ts';
+import type { NodeView } from '../../../common/model/member/member.ts';
 import { agentClient } from '../../client/agent-client.ts';
 import { retryWhileAgentRestarts } from '../../client/agent-restarts.ts';
-import { ownDirectory, Store } from '../../client/store/store.ts';
+import { Store } from '../../client/store/store.ts';
 import { checkIsText, ownSurroundings } from '../sweeps/surroundings.ts';
 import { parseArray } from './array-indexes.ts';
 import { readScript } from './batch-script.ts';
+import { parseBegin } from './begin-time.ts';
 import { checkDependency, parseDependency } from './dependency.ts';
 import { type Arguments, usage } from './getopt.ts';
-import { readNeeds, runOptionsFor } from './job-needs.ts';
+import { runOptionsFor, unknownExclusions, usableHome } from './job-members.ts';
+import { readNeeds } from './job-needs.ts';
 import { exportedVariables, submissionVariables } from './job-variables.ts';
-import { IGNORED_OPTIONS, mergeOptions, SBATCH_OPTIONS, type SbatchOptions } from './sbatch-options.ts';
+import { mergeOptions, SBATCH_OPTIONS, type SbatchOptions, unreadDirectives } from './sbatch-options.ts';
 import { defineSlurmCommand } from './slurm-command.ts';
+import { reachStore } from './store-in-job.ts';
 import { type Definition, type JobLaunch, readTasks, troubleOf } from './tasks.ts';
+import { IGNORED_OPTIONS } from './unused-options.ts';
 
 const POLL_INTERVAL_MS = 250;
 
@@ -29,50 +35,101 @@ export const sbatch = defineSlurmCommand({
   options: SBATCH_OPTIONS,
   stopAtWord: true,
   async run(args, io) {
-    const { options, number } = await submit(args, io);
-    announce(number, options, io);
-    return options.wait === undefined ? EXIT.done : await waitFor(number, io);
+    const job = await readJob(args, io);
+    const directory = await reachStore('sbatch');
+    const members = await retryWhileAgentRestarts(() => agentClient(io.signal).nodes(), io.signal);
+    const runOptions = placementOf(job, members);
+    const { options } = job;
+    const notice = noticeOf(job, members);
+    if (options['test-only'] !== undefined) {
+      io.err(`sbatch: the job is valid, and was not submitted${notice === undefined ? '' : ` (${notice})`}`);
+      return EXIT.done;
+    }
+    const number = await submit(job, runOptions, directory, io);
+    announce(number, options, notice, io);
+    return options.wait === undefined ? EXIT.done : await waitFor(number, directory, io);
   },
 });
 
-async function submit({ given, words: [name, ...args] }: Arguments<typeof SBATCH_OPTIONS>, io: Io) {
+type CheckedJob = Awaited<ReturnType<typeof readJob>>;
+
+async function readJob({ given, words: [name, ...args] }: Arguments<typeof SBATCH_OPTIONS>, io: Io) {
   const script = await readScript(name, given.wrap, io);
-  const options = mergeOptions(given.wrap === undefined ? textOf(script.text) : '', io.env, given);
+  const header = given.wrap === undefined ? textOf(script.text) : '';
+  const options = mergeOptions(header, io.env, given);
   if (given.wrap === undefined && options.wrap !== undefined) throw usage('--wrap belongs on the command line');
-  const { comment: _comment, ...used } = options;
-  checkIsText([io.cwd, ...args, ...Object.values(used)]);
-  const needs = readNeeds(options);
-  const array = options.array === undefined ? undefined : parseArray(options.array);
-  const dependency = parseDependency(options.dependency ?? '');
-  const [files, cancelsIfBlocked] = [filesOf(options), isChosen(options, 'kill-on-invalid-dep', 'yes', 'no')];
-  ownDirectory();
-  const agent = agentClient(io.signal);
-  const runOptions = runOptionsFor(needs, options, await retryWhileAgentRestarts(() => agent.nodes(), io.signal));
+  checkIsText([
+    io.cwd,
+    ...args,
+    ...Object.entries<string>(options).flatMap(([key, value]) => (key === 'comment' ? [] : value)),
+  ]);
+  const own = ownSurroundings();
+  return {
+    script,
+    args,
+    options,
+    pathAdvice: adviceOnPath(script.text),
+    unreadLines: unreadDirectives(header, options),
+    needs: readNeeds(options),
+    array: options.array === undefined ? undefined : parseArray(options.array),
+    dependency: parseDependency(options.dependency ?? ''),
+    begin: options.begin === undefined ? undefined : parseBegin(options.begin),
+    files: filesOf(options),
+    cancelsIfBlocked: isChosen(options, 'kill-on-invalid-dep', 'yes', 'no'),
+    cwd: path.resolve(io.cwd, options.chdir ?? ''),
+    umask: own.umask,
+    env: exportedVariables(own.env, options.export),
+  };
+}
+
+/** @throws PlumpError PLUMP_USAGE if the script would certainly lose a step */
+function adviceOnPath(script: string): string | undefined {
+  const line = lineThatHidesSlurm(script);
+  if (line === undefined) return undefined;
+  const advice = `line ${line} of the script replaces PATH, which hides srun and sbatch; add :$PATH to it`;
+  if (
+    script
+      .split('\n')
+      .slice(line)
+      .some((later) => /^\s*srun\s/.test(later))
+  )
+    throw usage(advice);
+  return advice;
+}
+
+/** Only a job at home can submit others. An option, unlike a variable, is not passed on to them. */
+function placementOf(job: CheckedJob, members: readonly NodeView[]): string[] {
+  const home = submitsJobs(job.script.text) ? usableHome(job.needs, job.options, members, job) : undefined;
+  return runOptionsFor(job.needs, { ...job.options, ...(home !== undefined && { nodelist: home }) }, members);
+}
+
+async function submit(job: CheckedJob, runOptions: readonly string[], directory: string, io: Io): Promise<number> {
+  const { script, args, options, needs, array, dependency, files, umask } = job;
   const indexes = array?.indexes ?? [null];
-  const { first: number, user } = await retryWhileAgentRestarts(() => agent.takeNumbers(indexes.length), io.signal);
-  const { cpus, memoryMB, minutes, warning } = needs;
+  const takeNumbers = () => agentClient(io.signal).takeNumbers(indexes.length);
+  const { first: number, user } = await retryWhileAgentRestarts(takeNumbers, io.signal);
   const definition: Definition = {
     name: options['job-name'] || script.name,
     user,
-    directory: path.resolve(io.cwd, options.chdir ?? ''),
+    directory: job.cwd,
     command: script.file,
-    cpus,
-    memoryMB,
+    cpus: needs.cpus,
+    tasks: needs.tasks,
+    memoryMB: needs.memoryMB,
     runOptions,
-    minutes,
-    maxRunning: array?.maxRunning,
+    minutes: needs.minutes,
+    // The jobs of an array have one name.
+    maxRunning: dependency?.isSingleton === true ? 1 : array?.maxRunning,
     dependency,
-    cancelsIfBlocked,
+    begin: job.begin,
+    files,
+    cancelsIfBlocked: job.cancelsIfBlocked,
     requeues: options.requeue !== undefined,
   };
-  const own = ownSurroundings();
   const submission = { host: os.hostname().replace(/\..*/, ''), cwd: io.cwd, array };
-  const env = {
-    ...exportedVariables(own.env, options.export),
-    ...submissionVariables(definition, needs, options, submission),
-  };
-  const launch: JobLaunch = { ...own, env, ...files, script: script.text, args, warning };
-  using store = new Store();
+  const env = { ...job.env, ...submissionVariables(definition, needs, options, submission) };
+  const launch: JobLaunch = { umask, env, ...files, script: script.text, args, warning: needs.warning };
+  using store = new Store(directory);
   await store.submit(() => {
     if (dependency !== undefined) checkDependency(store, dependency);
     store.run('INSERT INTO jobs VALUES (?, ?, ?)', number, Date.now(), JSON.stringify(definition));
@@ -80,7 +137,7 @@ async function submit({ given, words: [name, ...args] }: Arguments<typeof SBATCH
     for (const [offset, index] of indexes.entries())
       store.run('INSERT INTO tasks (id, number, arrayIndex) VALUES (?, ?, ?)', number + offset, number, index);
   });
-  return { options, number };
+  return number;
 }
 
 function filesOf(options: SbatchOptions): Pick<JobLaunch, 'input' | 'output' | 'error' | 'appends'> {
@@ -97,13 +154,29 @@ function isChosen(options: SbatchOptions, name: keyof SbatchOptions, choice: str
   return value === choice;
 }
 
-function announce(number: number, options: SbatchOptions, io: Io): void {
-  const names = Object.keys(options).filter((name) => name in IGNORED_OPTIONS && options.quiet === undefined);
-  const notice = `sbatch: PlumpOS ignores --${names.join(', --')}`;
+function noticeOf({ options, unreadLines, pathAdvice }: CheckedJob, members: readonly NodeView[]): string | undefined {
+  const ignored = [
+    ...Object.keys(options).flatMap((name) => (name in IGNORED_OPTIONS ? `--${name}` : [])),
+    ...(unreadLines.length === 0 ? [] : [`line ${unreadLines.join(', ')} of the script (write '#SBATCH --option')`]),
+  ];
+  const [unknown, ...more] = unknownExclusions(options, members);
+  const parts = [
+    ...(pathAdvice === undefined ? [] : [pathAdvice]),
+    ...(ignored.length === 0 ? [] : [`PlumpOS ignores ${ignored.join(', ')}`]),
+    ...(unknown === undefined
+      ? []
+      : [
+          `--exclude names ${unknown}${more.length > 0 ? ` and ${more.length} more` : ''}, which no member is called now`,
+        ]),
+  ];
+  return parts.length === 0 || options.quiet !== undefined ? undefined : `sbatch: ${withoutControls(parts.join('; '))}`;
+}
+
+function announce(number: number, options: SbatchOptions, notice: string | undefined, io: Io): void {
   const line = options.parsable === undefined ? `Submitted batch job ${number}` : `${number}`;
   // batchtools reads both streams from one pipe and takes the fourth word, so the notice must follow a space.
-  const isInline = names.length > 0 && options.parsable === undefined && sharesOnePipe();
-  if (names.length > 0 && !isInline) io.err(notice);
+  const isInline = notice !== undefined && options.parsable === undefined && sharesOnePipe();
+  if (notice !== undefined && !isInline) io.err(notice);
   if (options.quiet === undefined || options.parsable !== undefined)
     io.out(isInline ? `${line} (${notice})\n` : `${line}\n`);
 }
@@ -114,8 +187,8 @@ function sharesOnePipe(): boolean {
 }
 
 /** Returns the highest exit status of the job's tasks. One that has failed in another way counts as 1. */
-async function waitFor(number: number, { signal, err }: Io): Promise<number> {
-  using store = new Store();
+async function waitFor(number: number, directory: string, { signal, err }: Io): Promise<number> {
+  using store = new Store(directory);
   const told = new Set<string | undefined>();
   const hasEnded = () => {
     const trouble = store.trouble ?? troubleOf(store, number);

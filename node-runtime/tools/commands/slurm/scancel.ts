@@ -1,11 +1,12 @@
 // scancel: cancels or signals the user's Slurm jobs.
 import os from 'node:os';
 import { EXIT } from '../../../common/base/errors.ts';
-import { agentClient } from '../../client/agent-client.ts';
-import { Store } from '../../client/store/store.ts';
+import { isInsideJob, ownJobs } from '../../client/agent-client.ts';
 import { signalNumber } from '../jobs/signal-word.ts';
 import { listOf, usage } from './getopt.ts';
+import { directoriesOf, signalSteps } from './job-directory.ts';
 import { defineSlurmCommand } from './slurm-command.ts';
+import { existingStore } from './store-in-job.ts';
 import { idsOf, taskFilter, tasksOfId, tasksOfIds } from './task-filter.ts';
 import { cancelTasks, readTasks, type Task } from './tasks.ts';
 
@@ -19,9 +20,9 @@ export const scancel = defineSlurmCommand({
     state: { type: 'string', short: 't', value: 'PENDING|RUNNING', help: 'only jobs in this state' },
     user: { type: 'string', short: 'u', value: 'USER', help: 'all jobs of this user, who must be you' },
     me: { type: 'flag', help: 'all your jobs' },
-    signal: { type: 'string', short: 's', value: 'SIGNAL', help: 'send this signal instead, with --batch or --full' },
+    signal: { type: 'string', short: 's', value: 'SIGNAL', help: 'send this signal to the steps instead' },
     batch: { type: 'flag', short: 'b', help: 'signal the script' },
-    full: { type: 'flag', short: 'f', help: 'signal the script and its children' },
+    full: { type: 'flag', short: 'f', help: 'signal the script, its children and its steps' },
     quiet: { type: 'flag', short: 'Q', help: 'do not report unknown jobs' },
     clusters: { type: 'string', short: 'M', help: 'ignored' },
   },
@@ -36,14 +37,17 @@ export const scancel = defineSlurmCommand({
       throw usage('No job identification provided');
     const signal = given.signal === undefined ? SIGKILL : signalNumber(given.signal);
     if (signal === undefined) throw usage(`Unknown job signal: ${given.signal}`);
-    if (signal !== SIGKILL && (given.batch ?? given.full) === undefined)
-      throw usage('a job has no steps to signal; add --batch or --full');
+    if (ids.some((id) => /\.\d+$/.test(id)))
+      throw usage('a single step cannot be cancelled or signalled; name its job');
     const isWanted = taskFilter(filters);
-    using store = Store.existing();
+    using store = await existingStore('scancel');
     const unknown = given.quiet === undefined ? ids.filter((id) => tasksOfId(store, id).length === 0) : [];
     const tasks = (ids.length > 0 ? tasksOfIds(store, ids) : readTasks(store, 'ended IS NULL')).filter(isWanted);
-    if (signal !== SIGKILL) await signalTasks(tasks, signal, given.full !== undefined);
-    else await store?.submit(() => cancelTasks(store, tasks));
+    if (signal === SIGKILL) await store?.submit(() => cancelTasks(store, tasks));
+    else if ((given.batch ?? given.full) !== undefined) await signalTasks(tasks, signal, given.full !== undefined);
+    else
+      for (const directory of tasks.flatMap(({ id, state }) => (state === 'RUNNING' ? directoriesOf(id) : [])))
+        signalSteps(directory, signal);
     for (const id of unknown) io.err(`scancel: error: Kill job error on job id ${id}: Invalid job id specified`);
     return unknown.length === 0 ? EXIT.done : EXIT.failed;
   },
@@ -51,7 +55,9 @@ export const scancel = defineSlurmCommand({
 
 /** The agent's list tells which PIDs still belong to jobs. A deputy passes a signal to its group on to the job's group. */
 async function signalTasks(tasks: readonly Task[], signal: number, toGroup: boolean): Promise<void> {
-  const live = new Set((await agentClient().jobs.list()).map(({ pid }) => pid));
+  if (isInsideJob() && tasks.some(({ id, state }) => state === 'RUNNING' && `${id}` !== process.env['SLURM_JOB_ID']))
+    throw usage("a job cannot signal another job's script");
+  const live = new Set((await ownJobs()).map(({ pid }) => pid));
   for (const { state, pid } of tasks)
     if (state === 'RUNNING' && pid !== null && live.has(pid)) process.kill(toGroup ? -pid : pid, signal);
 }

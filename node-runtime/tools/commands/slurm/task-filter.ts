@@ -36,9 +36,9 @@ export function idsOf(lists: readonly string[]): string[] {
   return lists.flatMap((list) => list.match(/(?:[^\s,[]|\[[^\]]*\]?)+/g) ?? []);
 }
 
-/** Returns the tasks of an id such as `12`, `12_3`, `12_[3-5]` or `12.batch`. @throws PlumpError PLUMP_USAGE */
+/** Returns the tasks of an id such as `12`, `12_3`, `12_[3-5]`, `12.0` or `12.batch`. @throws PlumpError PLUMP_USAGE */
 export function tasksOfId(store: Store | undefined, id: string): Task[] {
-  const [, number, indexes] = /^(\d{1,15})(?:_(\d+|\[.+\]))?(?:\.batch)?$/.exec(id) ?? [];
+  const [, number, indexes] = /^(\d{1,15})(?:_(\d+|\[.+\]))?(?:\.(?:batch|\d+))?$/.exec(id) ?? [];
   if (number === undefined) throw usage(`Invalid job id: ${id}`);
   if (indexes === undefined) return readTasks(store, 'number = ?1 OR id = ?1', Number(number));
   const wanted = JSON.stringify(parseArray(indexes).indexes);

@@ -1,9 +1,12 @@
 // Turns tasks into the lines that squeue and sacct show, and formats their times as Slurm does.
-import { agentClient } from '../../client/agent-client.ts';
+import { ownJobs } from '../../client/agent-client.ts';
 import type { Store } from '../../client/store/store.ts';
 import { indexesText } from './array-indexes.ts';
 import { outcomeOf } from './dependency.ts';
 import { idText, type Task, troubleOf } from './tasks.ts';
+
+/** A job that has ended stays listed for this long, which is Slurm's default MinJobAge. */
+export const ENDED_MS = 300_000;
 
 /** One task, or all pending tasks of an array. */
 export interface Line extends Task {
@@ -17,11 +20,7 @@ export interface Line extends Task {
 /** @param foldsArrays whether the pending tasks of an array share one line */
 export async function linesOf(store: Store | undefined, tasks: readonly Task[], foldsArrays: boolean): Promise<Line[]> {
   const isRunning = ({ started, ended }: Task) => started !== null && ended === null;
-  const jobs = tasks.some(isRunning)
-    ? await agentClient()
-        .jobs.list()
-        .catch(() => [])
-    : [];
+  const jobs = tasks.some(isRunning) ? await ownJobs().catch(() => []) : [];
   const hosts = new Map(jobs.map(({ pid, host }) => [pid, host]));
   const storeTrouble = store?.trouble;
   const reasons = new Map<number, string>();
@@ -49,15 +48,17 @@ export async function linesOf(store: Store | undefined, tasks: readonly Task[], 
   });
 }
 
-function pendingReason(
-  store: Store,
-  { number, definition: { dependency, maxRunning = Infinity } }: Task,
-  storeTrouble: string | undefined,
-): string {
-  const outcome = outcomeOf(store, dependency);
+function pendingReason(store: Store, task: Task, storeTrouble: string | undefined): string {
+  const [{ number }, { begin = 0, maxRunning = Infinity }] = [task, task.definition];
+  const outcome = outcomeOf(store, task);
   if (outcome !== 'met') return outcome === 'open' ? 'Dependency' : 'DependencyNeverSatisfied';
+  if (begin > Date.now()) return 'BeginTime';
   const running = store.all("SELECT 1 FROM tasks WHERE number = ? AND state = 'RUNNING'", number).length;
   return running >= maxRunning ? 'JobArrayTaskLimit' : (storeTrouble ?? troubleOf(store, number) ?? 'Resources');
+}
+
+export function endOf({ started, ended, definition: { minutes } }: Line): number | null {
+  return ended ?? (started === null || minutes === undefined ? null : started + 60_000 * minutes);
 }
 
 const twoDigits = (value: number) => `${value}`.padStart(2, '0');

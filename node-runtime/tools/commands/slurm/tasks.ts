@@ -31,6 +31,7 @@ export interface Definition {
   /** The path of the script, or '' if it had none. */
   readonly command: string;
   readonly cpus: number;
+  readonly tasks?: number | undefined;
   readonly memoryMB?: number | undefined;
   /** Options for `plumpos run`. */
   readonly runOptions: readonly string[];
@@ -38,6 +39,10 @@ export interface Definition {
   /** The value after `%` in --array. */
   readonly maxRunning?: number | undefined;
   readonly dependency?: Dependency | undefined;
+  /** The time of --begin. */
+  readonly begin?: number | undefined;
+  /** The patterns of the file names. The launch has them too, but ends with the job. */
+  readonly files?: Readonly<Record<'input' | 'output' | 'error', string>>;
   readonly cancelsIfBlocked: boolean;
   readonly requeues: boolean;
 }
@@ -52,8 +57,8 @@ export interface JobLaunch extends Surroundings {
   readonly output: string;
   readonly error: string;
   readonly appends: boolean;
-  /** The signal that the script gets this many seconds before its time limit. */
-  readonly warning?: { readonly signal: number; readonly seconds: number } | undefined;
+  /** The signal that the script, or each step, gets this many seconds before its time limit. */
+  readonly warning?: { readonly signal: number; readonly seconds: number; readonly isForSteps?: boolean } | undefined;
 }
 
 /** A row of `tasks`. Times are milliseconds since 1970. */

@@ -32,7 +32,7 @@ export function outerBlocker(job: Job, all: readonly Job[], limit: number): stri
     '--publish': options.publish.length > 0,
   }).find(([, isSet]) => isSet);
   if (given !== undefined) return `has ${given[0]}`;
-  const pin = pinned.find(({ kind }) => kind !== 'outer-job');
+  const pin = pinned.find(({ kind }) => !['outer-job', 'uses-store', 'submits-jobs'].includes(kind));
   if (pin !== undefined) return `cannot migrate: ${pin.text}`;
   if (!job.local || !(isStarting(job) || job.state.name === 'running')) return 'is migrating';
   const isTooMany = !isOuter(job) && all.filter(isOuter).length + 1 > MAX_OUTER_SHARE * limit;

@@ -12,7 +12,7 @@ import { awaitsMembers } from '../../sweeps/surroundings.ts';
 import { outcomeOf } from '../dependency.ts';
 import { cancelTasks, type Job, type JobLaunch, readJobs, readTasks, type Task, type TaskRow } from '../tasks.ts';
 import { JobTroubles } from './job-troubles.ts';
-import { removeAllScripts } from './task-files.ts';
+import { emptySpool } from './task-directory.ts';
 import { mayRequeue, recordResult, recordStart, recoverTasks } from './task-records.ts';
 import { type Result, TaskRun } from './task-run.ts';
 
@@ -31,6 +31,8 @@ export class SlurmTasks {
   readonly #record = groupCommit<{ task: Task; result: Result }>((ends) => this.#commit(ends));
   /** The store's version at the last pass, or undefined if this process has changed something since. */
   #version: number | undefined;
+  /** The earliest --begin that was still ahead at the last pass. */
+  #nextBegin = Infinity;
 
   constructor(store: Store, place: Place) {
     this.#store = store;
@@ -38,22 +40,22 @@ export class SlurmTasks {
     const onDue = () => (this.#version = undefined);
     this.#troubles = new JobTroubles({ store, clock: systemClock({ unref: true }), members: new OpenMembers(), onDue });
     recoverTasks(store);
-    removeAllScripts();
+    emptySpool();
   }
 
   /** A job whose dependency is not met is no work, because only another job or a command can change that. */
   hasWork(): boolean {
     if (this.#runs.size > 0) return true;
-    return this.#openJobs().some(({ definition }) => {
-      const outcome = outcomeOf(this.#store, definition.dependency);
-      return outcome === 'met' || (outcome === 'never' && definition.cancelsIfBlocked);
+    return this.#openJobs().some((job) => {
+      const outcome = outcomeOf(this.#store, job);
+      return outcome === 'met' || (outcome === 'never' && job.definition.cancelsIfBlocked);
     });
   }
 
   check(): void {
     for (const run of this.#runs.values()) run.checkTimeLimit();
     const { version } = this.#store;
-    if (version === this.#version) return;
+    if (version === this.#version && Date.now() < this.#nextBegin) return;
     const isCancelled = "SELECT 1 FROM tasks WHERE id = ? AND state IN ('CANCELLED', 'COMPLETING')";
     for (const [id, run] of this.#runs) if (this.#store.all(isCancelled, id).length > 0) run.cancel();
     const hasCancelled = this.#submitReady();
@@ -70,17 +72,23 @@ export class SlurmTasks {
     const waiting = [...this.#runs.values()].flatMap(({ hasStarted, task }) => (hasStarted ? [] : needsOf(task)));
     const open = this.#openJobs();
     this.#troubles.keepOnly(open);
+    const now = Date.now();
+    const isEarly = ({ definition }: Job) => (definition.begin ?? 0) > now;
+    this.#nextBegin = open
+      .filter(isEarly)
+      .reduce((next, job) => Math.min(next, job.definition.begin ?? next), Infinity);
     for (const job of open) {
       const needs = needsOf(job);
       const alike = waiting.filter((other) => other === needs).length;
       const room = Math.min(window - alike, window + MAX_FURTHER_WAITING - waiting.length);
       if (room <= 0 || this.#troubles.holds(job)) continue;
-      const outcome = outcomeOf(store, job.definition.dependency);
+      const outcome = outcomeOf(store, job);
       if (outcome === 'never' && job.definition.cancelsIfBlocked) {
         store.transaction(() => cancelTasks(store, readTasks(store, 'number = ?', job.number)));
         return true;
       }
-      if (outcome === 'met') waiting.push(...Array.from({ length: this.#submitTasksOf(job, room) }, () => needs));
+      if (outcome === 'met' && !isEarly(job))
+        waiting.push(...Array.from({ length: this.#submitTasksOf(job, room) }, () => needs));
     }
     return false;
   }
@@ -123,6 +131,8 @@ export class SlurmTasks {
   #recordStart(task: Task, pid: number): boolean {
     this.#version = undefined;
     try {
+      // Of two submissions at the same moment, the one with the lower number may have reached the store later.
+      if (task.definition.dependency?.isSingleton === true && outcomeOf(this.#store, task) !== 'met') return false;
       return recordStart(this.#store, task, pid);
     } catch {
       // The disk is full. The job does not start, and is submitted again.

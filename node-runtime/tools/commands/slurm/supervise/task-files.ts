@@ -1,4 +1,4 @@
-// The files of one Slurm job: the copy of its script, and its stdin, stdout and stderr.
+// The files of one Slurm job: the copy of its script, its private directory, and its stdin, stdout and stderr.
 import {
   accessSync,
   closeSync,
@@ -7,40 +7,28 @@ import {
   ftruncateSync,
   mkdirSync,
   openSync,
-  readdirSync,
   rmSync,
   statSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
-import { PATHS } from '../../../../common/model/paths.ts';
 import { fullDiskAmong } from '../../../client/store/full-disk.ts';
 import { directoryTrouble } from '../../sweeps/known-directory.ts';
+import { filePath } from '../file-pattern.ts';
+import { userSpool } from '../job-directory.ts';
 import type { JobLaunch, Task } from '../tasks.ts';
+import { TaskDirectory } from './task-directory.ts';
 
 const { O_APPEND, O_CREAT, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
 /** In append mode the deputy writes the file at home, so the output appears at once, and jobs can share a file. */
 const OUTPUT_FLAGS = O_WRONLY | O_CREAT | O_APPEND | O_NONBLOCK;
-/** The value of %a outside an array, as in Slurm. */
-const NO_INDEX = 4_294_967_294;
-const MAX_PADDING = 10;
 const LASTING_FAULTS: Readonly<Record<string, string>> = {
   EACCES: 'permission denied',
   ENOTDIR: 'not a directory',
   ELOOP: 'too many symbolic links',
   ENAMETOOLONG: 'name too long',
 };
-
-/** Hosts can reach this directory, unlike the store, so a script stays only while its job needs it. */
-function scriptDirectory(): string {
-  return path.join(PATHS.spool, `${process.getuid?.()}`);
-}
-
-export function removeAllScripts(): void {
-  for (const name of readdirSync(scriptDirectory())) rmSync(path.join(scriptDirectory(), name), { recursive: true });
-}
 
 /** Returns why the job cannot enter its directory, if waiting would not help. */
 export function directoryFault({ definition: { directory } }: Task): string | undefined {
@@ -56,7 +44,7 @@ export function directoryFault({ definition: { directory } }: Task): string | un
 /** Returns why the job's files cannot be used now, if that can pass. */
 export function filesTrouble(task: Task, { output, error }: JobLaunch): string | undefined {
   const { directory } = task.definition;
-  const logs = [output, error].map((pattern) => path.dirname(path.resolve(directory, fileName(pattern, task))));
+  const logs = [output, error].map((pattern) => path.dirname(filePath(pattern, task)));
   return directoryTrouble({ path: directory }) ?? fullDiskAmong([...new Set(logs)]);
 }
 
@@ -65,7 +53,7 @@ export function noteInLog(task: Task, launch: JobLaunch | undefined, text: strin
   if (launch === undefined) return;
   using cleanUp = new DisposableStack();
   try {
-    const file = path.resolve(task.definition.directory, fileName(launch.error, task));
+    const file = filePath(launch.error, task);
     writeSync(cleanUp.adopt(openSync(file, OUTPUT_FLAGS & ~O_CREAT), closeSync), `plumpos: ${text}\n`);
   } catch {
     // The job's state has the result too.
@@ -74,6 +62,7 @@ export function noteInLog(task: Task, launch: JobLaunch | undefined, text: strin
 
 export class TaskFiles implements Disposable {
   readonly script: string;
+  readonly directory: TaskDirectory;
   readonly stdio: readonly [stdin: number, stdout: number, stderr: number];
   readonly #owned: DisposableStack;
   /** The path of each open file by its descriptor. */
@@ -85,7 +74,7 @@ export class TaskFiles implements Disposable {
     // Otherwise the directories of the output would be created on the mount point of a missing disk.
     if (!statSync(directory).isDirectory()) throw new Error(`${directory} is not a directory`);
     const open = (pattern: string, flags: number) => {
-      const file = path.resolve(directory, fileName(pattern, task));
+      const file = filePath(pattern, task);
       if (flags === OUTPUT_FLAGS) mkdirSync(path.dirname(file), { recursive: true });
       const fd = cleanUp.adopt(openSync(file, flags), closeSync);
       this.#paths.set(fd, file);
@@ -93,9 +82,10 @@ export class TaskFiles implements Disposable {
     };
     const [output, error] = [open(launch.output, OUTPUT_FLAGS), open(launch.error, OUTPUT_FLAGS)];
     this.stdio = [open(launch.input, O_RDONLY | O_NONBLOCK), output, error];
-    this.script = path.join(scriptDirectory(), `job${task.id}`);
+    this.script = path.join(userSpool(), `job${task.id}`);
     cleanUp.defer(() => rmSync(this.script, { force: true }));
     writeFileSync(this.script, launch.script, { encoding: 'latin1', mode: 0o700 });
+    this.directory = cleanUp.use(new TaskDirectory(task));
     this.#owned = cleanUp.move();
   }
 
@@ -127,28 +117,4 @@ export class TaskFiles implements Disposable {
   [Symbol.dispose](): void {
     this.#owned.dispose();
   }
-}
-
-/** Replaces the symbols of Slurm's "filename pattern". A backslash turns all of them off. */
-export function fileName(pattern: string, { id, number, arrayIndex, definition }: Task): string {
-  if (pattern.includes('\\')) return pattern.replaceAll('\\', '');
-  const index = arrayIndex ?? NO_INDEX;
-  const values: Readonly<Record<string, string | number>> = {
-    '%': '%',
-    A: number,
-    a: index,
-    b: index % 10,
-    J: id,
-    j: id,
-    n: 0,
-    t: 0,
-    s: 'batch',
-    N: os.hostname().replace(/\..*/, ''),
-    u: definition.user,
-    x: definition.name,
-  };
-  return pattern.replace(/%(\d*)(.)/g, (all, digits: string, letter: string) => {
-    const value = values[letter] ?? all;
-    return typeof value === 'number' ? `${value}`.padStart(Math.min(MAX_PADDING, Number(digits)), '0') : value;
-  });
 }

@@ -30,6 +30,20 @@ export function recordResult(store: Store, task: Task, result: Result): void {
   const end = `UPDATE tasks SET state = iif(state = 'COMPLETING', 'CANCELLED', ?), ended = ?, status = ?, signal = ?,
     host = ?, cpuMs = ?, peakBytes = ?, reason = ? WHERE id = ? AND ended IS NULL`;
   store.run(end, state, Date.now(), status, signal, host, cpuMs, peakBytes, reason, id);
+  const addStep = 'INSERT OR REPLACE INTO steps VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)';
+  for (const each of result.steps ?? [])
+    store.run(
+      addStep,
+      id,
+      each.step,
+      each.started,
+      each.ended,
+      each.status,
+      each.signal,
+      each.tasks,
+      each.cpus,
+      each.name,
+    );
   removeEndedLaunches(store, [number]);
 }
 
@@ -44,6 +58,7 @@ export function recoverTasks(store: Store): void {
     // A job that is still waiting may depend on an old one.
     if (store.all('SELECT 1 FROM tasks WHERE ended IS NULL LIMIT 1').length > 0) return;
     const old = 'SELECT number FROM jobs WHERE submitted < ?1 EXCEPT SELECT number FROM tasks WHERE ended >= ?1';
+    store.run(`DELETE FROM steps WHERE id IN (SELECT id FROM tasks WHERE number IN (${old}))`, Date.now() - KEPT_MS);
     for (const table of ['tasks', 'jobs'])
       store.run(`DELETE FROM ${table} WHERE number IN (${old})`, Date.now() - KEPT_MS);
   });

@@ -1,6 +1,7 @@
 // One try at a Slurm job, from the start of its deputy to its result.
 import os from 'node:os';
 import path from 'node:path';
+import { withoutControls } from '../../../../common/base/controls.ts';
 import { messageOf } from '../../../../common/base/errors.ts';
 import type { JobView } from '../../../../common/model/job/job.ts';
 import { lacksSpace } from '../../../client/store/full-disk.ts';
@@ -8,7 +9,8 @@ import { Deputy } from '../../batch/deputy.ts';
 import { type FinalView, finalView, wasLost, wasRefused } from '../../batch/final-view.ts';
 import { hasFailed, PLUMPOS_FAILED } from '../../batch/job-log.ts';
 import type { Place } from '../../batch/place.ts';
-import { taskVariables } from '../job-variables.ts';
+import { readRefusal, readSteps, signalSteps, type Step } from '../job-directory.ts';
+import { startVariables, taskVariables } from '../job-variables.ts';
 import { idText, type JobLaunch, type State, type Task, type TaskRow } from '../tasks.ts';
 import { directoryFault, filesTrouble, TaskFiles } from './task-files.ts';
 
@@ -29,6 +31,7 @@ export interface Result
   readonly isLost?: boolean;
   /** Where home could not write one of its files for lack of space. */
   readonly fullDirectory?: string;
+  readonly steps?: readonly Step[];
 }
 
 export const HOME_DOWN: Result = { state: 'FAILED', status: PLUMPOS_FAILED, reason: 'NodeDown', isLost: true };
@@ -93,7 +96,8 @@ export class TaskRun {
     if (this.#isOverdue) return void this.#deputy?.whileHostIsSilent().then(() => this.#end('TIMEOUT'));
     if (warning === undefined || this.#hasWarned || leftMs > 1000 * warning.seconds) return;
     this.#hasWarned = true;
-    this.#deputy?.signal(warning.signal, false);
+    if (warning.isForSteps !== true) this.#deputy?.signal(warning.signal, false);
+    else if (this.#files !== undefined) signalSteps(this.#files.directory.path, warning.signal);
   }
 
   #end(state: 'CANCELLED' | 'TIMEOUT'): void {
@@ -123,7 +127,7 @@ export class TaskRun {
       if (!appends) files.truncateOutput();
       return true;
     };
-    const env = { ...this.#launch.env, ...taskVariables(task), PWD: directory, PLUMPOS_PARENT: `${process.pid}` };
+    const env = this.#environment(files);
     // A warning about the start follows the job's output, so that the log begins as it does with Slurm.
     const startWarnings: string[] = [];
     let isRunning = false;
@@ -146,10 +150,22 @@ export class TaskRun {
     // As in Slurm, the processes that the script leaves behind end with it.
     if (typeof view === 'object' && view.state !== 'ended')
       await place.jobs?.signal(deputy.pid, os.constants.signals.SIGKILL).catch(() => {});
-    const result = this.#resultOf(exit, view);
+    const result = withReportsOfJob(this.#resultOf(exit, view), files);
     if (result.isLost === true) files.note(lossNotice(task));
     if (exit.trouble !== undefined && result.trouble === undefined) files.note(exit.trouble);
     return result;
+  }
+
+  #environment({ directory }: TaskFiles): NodeJS.ProcessEnv {
+    const [{ env }, { definition }] = [this.#launch, this.task];
+    return {
+      ...env,
+      ...taskVariables(this.task),
+      ...startVariables(env, definition.minutes),
+      ...directory.variables(env),
+      PWD: definition.directory,
+      PLUMPOS_PARENT: `${process.pid}`,
+    };
   }
 
   #resultOf(exit: Exit, view: FinalView): Result {
@@ -179,6 +195,14 @@ export class TaskRun {
       }),
     };
   }
+}
+
+/** A script usually goes on after a refused command, and ends with 0 although a part of its work is missing. */
+function withReportsOfJob(result: Result, files: TaskFiles): Result {
+  const [steps, refusal] = [readSteps(files.directory.path), readRefusal(files.directory.path)];
+  if (result.state !== 'COMPLETED' || refusal === undefined) return { ...result, steps };
+  files.note(`the job counts as FAILED, because a command was refused: ${withoutControls(refusal)}`);
+  return { ...result, steps, state: 'FAILED', status: 1, reason: 'CommandRefused' };
 }
 
 function launchFailure(cause: string | undefined): Result {

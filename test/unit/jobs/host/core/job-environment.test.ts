@@ -6,7 +6,7 @@ import { jobSpec } from '../../../../helpers/jobs/job-spec.ts';
 
 const DESKTOP = ['XDG_RUNTIME_DIR=/run/user/1000', 'SSH_AUTH_SOCK=/run/user/1000/ssh', 'TMPDIR=/var/tmp'];
 const recordsOf = (patch: Parameters<typeof jobSpec>[0]) =>
-  environmentRecords(jobSpec({ env: DESKTOP, ...patch })).map((record) => record.join(' '));
+  environmentRecords(jobSpec({ env: DESKTOP, ...patch }), 0).map((record) => record.join(' '));
 
 test('a job that may leave gets a runtime directory of its own, and the rest only on request', (t) => {
   t.deepEqual(recordsOf({}), [

@@ -1,7 +1,8 @@
 // Which members a job may wait for.
 import test from 'ava';
 import type { MemberState, NodeView } from '#runtime/common/model/member/member.ts';
-import { readNeeds, runOptionsFor } from '#runtime/tools/commands/slurm/job-needs.ts';
+import { runOptionsFor } from '#runtime/tools/commands/slurm/job-members.ts';
+import { readNeeds } from '#runtime/tools/commands/slurm/job-needs.ts';
 import type { SbatchOptions } from '#runtime/tools/commands/slurm/sbatch-options.ts';
 import { hasFittingMember } from '#runtime/tools/commands/sweeps/member-needs.ts';
 

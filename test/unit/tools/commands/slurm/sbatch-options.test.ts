@@ -5,7 +5,7 @@ import { getopt } from '#runtime/tools/commands/slurm/getopt.ts';
 import { readNeeds } from '#runtime/tools/commands/slurm/job-needs.ts';
 import { exportedVariables } from '#runtime/tools/commands/slurm/job-variables.ts';
 import { mergeOptions, SBATCH_OPTIONS } from '#runtime/tools/commands/slurm/sbatch-options.ts';
-import { fileName } from '#runtime/tools/commands/slurm/supervise/task-files.ts';
+import { fileName } from '#runtime/tools/commands/slurm/file-pattern.ts';
 import { spanText } from '#runtime/tools/commands/slurm/task-lines.ts';
 import type { Task } from '#runtime/tools/commands/slurm/tasks.ts';
 
@@ -37,7 +37,7 @@ test('options may be abbreviated, attached and grouped, and end at the script', 
   t.throws(() => getopt(SBATCH_OPTIONS, ['--mail=x']), {
     message: /ambiguous; possibilities: --mail-type --mail-user/,
   });
-  t.throws(() => getopt(SBATCH_OPTIONS, ['--begin=now']), { message: /unrecognized option '--begin'/ });
+  t.throws(() => getopt(SBATCH_OPTIONS, ['--start=now']), { message: /unrecognized option '--start'/ });
   t.throws(() => getopt(SBATCH_OPTIONS, ['-J']), { message: /requires an argument/ });
 });
 
@@ -102,7 +102,7 @@ test('a dependency has several types and ids, of which all or any must hold', (t
     [shown('7'), shown(''), parseDependency('afterok:1?afterok:2')?.isAny],
     [['afterany,7,'], undefined, true],
   );
-  for (const text of ['afterok', 'afterok:', 'singleton', 'afterok:1,afterok:2?afterok:3'])
+  for (const text of ['afterok', 'afterok:', 'aftercorr:1', 'afterok:1,afterok:2?afterok:3'])
     t.throws(() => parseDependency(text), { message: /Job dependency problem/ }, text);
 });
 

@@ -1,0 +1,41 @@
+// Gives Slurm's commands the user's store when they run inside a job.
+import { existsSync } from 'node:fs';
+import os from 'node:os';
+import { messageOf, PlumpError } from '../../../common/base/errors.ts';
+import { PATHS } from '../../../common/model/paths.ts';
+import { isInsideJob, openStoreInJob } from '../../client/agent-client.ts';
+import { retryWhileAgentRestarts } from '../../client/agent-restarts.ts';
+import { ownDirectory, Store } from '../../client/store/store.ts';
+import { noteRefusal } from './job-directory.ts';
+
+/**
+ * Returns the directory of the store. The first call keeps the job around this process at home.
+ * @param writer names a command that is no mere query. Its refusal also makes the Slurm job around this process fail
+ * @throws PlumpError PLUMP_REFUSED if that job is not at home
+ */
+export async function reachStore(writer?: string): Promise<string> {
+  if (!isInsideJob() || existsSync(PATHS.submissions)) return ownDirectory();
+  try {
+    await retryWhileAgentRestarts(openStoreInJob);
+    return PATHS.innerStore;
+  } catch (cause) {
+    const error = notAtHome(cause);
+    if (writer !== undefined) noteRefusal(`${writer}: ${error.message}; ${error.hint}`);
+    throw error;
+  }
+}
+
+/** Returns undefined if the user has never submitted anything. */
+export async function existingStore(writer?: string): Promise<Store | undefined> {
+  return Store.existing(await reachStore(writer));
+}
+
+/** A host cannot connect to the socket of the job's home. */
+export function notAtHome(cause: unknown): PlumpError {
+  const isAway = cause instanceof PlumpError && cause.code === 'PLUMP_NO_AGENT';
+  const reason = isAway ? 'it runs on another PC, or has done so' : messageOf(cause);
+  return new PlumpError('PLUMP_REFUSED', `this job cannot submit, query or cancel jobs: ${reason}`, {
+    hint: `keep it at home with 'sbatch -w ${os.hostname().replace(/\..*/, '')}' or 'plumpos run --home --nomig'`,
+    cause,
+  });
+}
