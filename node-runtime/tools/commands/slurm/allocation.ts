@@ -1,19 +1,19 @@
 // Makes the command of an srun outside a job into one job in the foreground. native/srun/main.c calls this.
-import os from 'node:os';
-import { withoutControls } from '../../../common/base/controls.ts';
-import { EXIT, messageOf, PlumpError } from '../../../common/base/errors.ts';
+import { EXIT } from '../../../common/base/errors.ts';
 import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 import { PLUMPOS } from '../../../system/linux/process/native-program.ts';
 import { agentClient, isInsideJob } from '../../client/agent-client.ts';
 import { retryWhileAgentRestarts } from '../../client/agent-restarts.ts';
 import { checkIsText, type Variables } from '../sweeps/surroundings.ts';
 import { getopt } from './getopt.ts';
+import { homeName } from './home-name.ts';
+import { expandHostList } from './host-list.ts';
 import { runOptionsFor, unknownExclusions } from './job-members.ts';
 import { readNeeds } from './job-needs.ts';
 import { exportedVariables, startVariables, submissionVariables } from './job-variables.ts';
 import { SBATCH_OPTIONS } from './sbatch-options.ts';
+import { errorLine } from './slurm-command.ts';
 import { reachStore } from './store-in-job.ts';
-import { expandHostList } from './host-list.ts';
 
 /** @param args options of sbatch, and then the command that starts the step. Returns only on an error. */
 export async function runAllocation(args: readonly string[]): Promise<number> {
@@ -21,8 +21,7 @@ export async function runAllocation(args: readonly string[]): Promise<number> {
     const { command, env } = await prepare(args);
     process.execve?.(PLUMPOS, ['plumpos', 'run', ...command], env);
   } catch (error) {
-    const hint = error instanceof PlumpError && error.hint !== undefined ? `; ${error.hint}` : '';
-    process.stderr.write(`srun: error: ${withoutControls(messageOf(error))}${hint}\n`);
+    process.stderr.write(`${errorLine('srun', error)}\n`);
   }
   return EXIT.failed;
 }
@@ -39,7 +38,7 @@ async function prepare(args: readonly string[]): Promise<{ command: string[]; en
   const exclude = expandHostList(given.exclude ?? '').filter((name) => !unknown.has(name));
   const runOptions = runOptionsFor(needs, { ...given, exclude: exclude.join(',') }, members);
   const { first: id, user } = await retryWhileAgentRestarts(() => agent.takeNumbers(1));
-  const submission = { host: os.hostname().replace(/\..*/, ''), cwd: process.cwd(), array: undefined };
+  const submission = { host: homeName(), cwd: process.cwd(), array: undefined };
   const { [C_CONSTANTS.SLURM_DIRECTORY_VARIABLE]: _outer, ...own } = exportedVariables(process.env as Variables);
   const env = {
     ...own,

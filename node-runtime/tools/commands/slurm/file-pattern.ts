@@ -1,6 +1,6 @@
 // The names of a Slurm job's stdin, stdout and stderr.
-import os from 'node:os';
 import path from 'node:path';
+import { homeName } from './home-name.ts';
 import type { Task } from './tasks.ts';
 
 /** The value of %a outside an array, as in Slurm. */
@@ -25,7 +25,7 @@ export function fileName(pattern: string, { id, number, arrayIndex, definition }
     n: 0,
     t: 0,
     s: 'batch',
-    N: os.hostname().replace(/\..*/, ''),
+    N: homeName(),
     u: definition.user,
     x: definition.name,
   };

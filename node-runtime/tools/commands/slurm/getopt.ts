@@ -76,3 +76,8 @@ export function usage(message: string): PlumpError {
 export function listOf(text: string | undefined): string[] | undefined {
   return text?.split(',').filter((item) => item !== '');
 }
+
+/** Splits a list at spaces and at the commas outside brackets. */
+export function bracketListOf(list: string): string[] {
+  return list.match(/(?:[^\s,[]|\[[^\]]*\]?)+/g) ?? [];
+}

@@ -1,5 +1,5 @@
 // Expands Slurm's lists of host names, such as `n[01-03,7],head`.
-import { usage } from './getopt.ts';
+import { bracketListOf, usage } from './getopt.ts';
 
 const MAX_NAMES = 4096;
 
@@ -22,7 +22,7 @@ export function expandHostList(list: string): string[] {
     if (numbers.length * endings.length > MAX_NAMES) throw tooLong();
     return numbers.flatMap((number) => endings.map((ending) => `${prefix}${number}${ending}`));
   };
-  const names = (list.match(/(?:[^\s,[]|\[[^\]]*\]?)+/g) ?? []).flatMap(expand);
+  const names = bracketListOf(list).flatMap(expand);
   if (names.length > MAX_NAMES) throw tooLong();
   return names;
 }

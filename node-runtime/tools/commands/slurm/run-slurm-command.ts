@@ -1,6 +1,5 @@
 // Runs one of Slurm's commands, and reports its errors as Slurm does.
-import { withoutControls } from '../../../common/base/controls.ts';
-import { EXIT, messageOf, PlumpError } from '../../../common/base/errors.ts';
+import { EXIT } from '../../../common/base/errors.ts';
 import { VERSION } from '../../../common/base/version.ts';
 import { optionLines } from '../../../common/cli/help.ts';
 import { processIo } from '../../../common/cli/process-io.ts';
@@ -12,6 +11,7 @@ import { sbatch } from './sbatch.ts';
 import { scancel } from './scancel.ts';
 import { scontrol } from './scontrol.ts';
 import { sinfo } from './sinfo.ts';
+import { errorLine } from './slurm-command.ts';
 import { squeue } from './squeue.ts';
 
 const COMMANDS = { sbatch, squeue, scancel, sacct, sinfo, scontrol };
@@ -32,8 +32,7 @@ export async function runSlurmCommand(name: (typeof SLURM_COMMANDS)[number], arg
     else return await command.run(parsed, io);
     return EXIT.done;
   } catch (error) {
-    const hint = error instanceof PlumpError && error.hint !== undefined ? `; ${error.hint}` : '';
-    io.err(`${name}: error: ${withoutControls(messageOf(error))}${hint}`);
+    io.err(errorLine(name, error));
     return EXIT.failed;
   }
 }

@@ -1,6 +1,5 @@
 // sbatch: adds a job or an array to the user's store.
 import { fstatSync } from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { textOf } from '../../../common/base/byte-text.ts';
 import { systemClock } from '../../../common/base/clock.ts';
@@ -19,6 +18,7 @@ import { readScript } from './batch-script.ts';
 import { parseBegin } from './begin-time.ts';
 import { checkDependency, parseDependency } from './dependency.ts';
 import { type Arguments, usage } from './getopt.ts';
+import { homeName } from './home-name.ts';
 import { runOptionsFor, unknownExclusions, usableHome } from './job-members.ts';
 import { readNeeds } from './job-needs.ts';
 import { exportedVariables, submissionVariables } from './job-variables.ts';
@@ -126,7 +126,7 @@ async function submit(job: CheckedJob, runOptions: readonly string[], directory:
     cancelsIfBlocked: job.cancelsIfBlocked,
     requeues: options.requeue !== undefined,
   };
-  const submission = { host: os.hostname().replace(/\..*/, ''), cwd: io.cwd, array };
+  const submission = { host: homeName(), cwd: io.cwd, array };
   const env = { ...job.env, ...submissionVariables(definition, needs, options, submission) };
   const launch: JobLaunch = { umask, env, ...files, script: script.text, args, warning: needs.warning };
   using store = new Store(directory);

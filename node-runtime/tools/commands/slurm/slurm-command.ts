@@ -1,4 +1,6 @@
-// The description of one of Slurm's commands.
+// The description of one of Slurm's commands, and the form of its errors.
+import { withoutControls } from '../../../common/base/controls.ts';
+import { messageOf, PlumpError } from '../../../common/base/errors.ts';
 import type { OptionTable } from '../../../common/cli/options.ts';
 import type { Io } from '../../../common/cli/verb.ts';
 import type { Arguments } from './getopt.ts';
@@ -14,4 +16,9 @@ export interface SlurmCommand<T extends OptionTable = OptionTable> {
 
 export function defineSlurmCommand<const T extends OptionTable>(command: SlurmCommand<T>): SlurmCommand {
   return command as unknown as SlurmCommand;
+}
+
+export function errorLine(command: string, error: unknown): string {
+  const hint = error instanceof PlumpError && error.hint !== undefined ? `; ${error.hint}` : '';
+  return `${command}: error: ${withoutControls(messageOf(error))}${hint}`;
 }

@@ -1,11 +1,11 @@
 // Gives Slurm's commands the user's store when they run inside a job.
 import { existsSync } from 'node:fs';
-import os from 'node:os';
 import { messageOf, PlumpError } from '../../../common/base/errors.ts';
 import { PATHS } from '../../../common/model/paths.ts';
 import { isInsideJob, openStoreInJob } from '../../client/agent-client.ts';
 import { retryWhileAgentRestarts } from '../../client/agent-restarts.ts';
 import { ownDirectory, Store } from '../../client/store/store.ts';
+import { homeName } from './home-name.ts';
 import { noteRefusal } from './job-directory.ts';
 
 /**
@@ -35,7 +35,7 @@ export function notAtHome(cause: unknown): PlumpError {
   const isAway = cause instanceof PlumpError && cause.code === 'PLUMP_NO_AGENT';
   const reason = isAway ? 'it runs on another PC, or has done so' : messageOf(cause);
   return new PlumpError('PLUMP_REFUSED', `this job cannot submit, query or cancel jobs: ${reason}`, {
-    hint: `keep it at home with 'sbatch -w ${os.hostname().replace(/\..*/, '')}' or 'plumpos run --home --nomig'`,
+    hint: `keep it at home with 'sbatch -w ${homeName()}' or 'plumpos run --home --nomig'`,
     cause,
   });
 }

@@ -1,7 +1,7 @@
 // Selects the user's Slurm jobs by the options that squeue, scancel and sacct share.
 import type { Store } from '../../client/store/store.ts';
 import { parseArray } from './array-indexes.ts';
-import { listOf, usage } from './getopt.ts';
+import { bracketListOf, listOf, usage } from './getopt.ts';
 import { readTasks, STATES, type Task } from './tasks.ts';
 
 /** Slurm's other states. No job here has one, but tools ask for them. */
@@ -31,9 +31,8 @@ export function taskFilter({ user, name, states }: Filters): (task: Task) => boo
     allows(wanted, 'ALL', state, STATES[state]);
 }
 
-/** Splits lists of ids at spaces and at the commas outside brackets. */
 export function idsOf(lists: readonly string[]): string[] {
-  return lists.flatMap((list) => list.match(/(?:[^\s,[]|\[[^\]]*\]?)+/g) ?? []);
+  return lists.flatMap(bracketListOf);
 }
 
 /** Returns the tasks of an id such as `12`, `12_3`, `12_[3-5]`, `12.0` or `12.batch`. @throws PlumpError PLUMP_USAGE */
