@@ -46,7 +46,7 @@ export const INNER_SUBMISSION_ROUTES: readonly Route[] = [
     run: async (api, { response }) => {
       const caller = callerOf(response);
       using cleanUp = new DisposableStack();
-      // The check of the PID comes second, so this is not the namespace of another process that has got the PID.
+      // The namespace is opened before the caller is checked. If another process has reused the PID, that check fails.
       const namespace = cleanUp.adopt(openSync(`/proc/${caller.pid}/ns/mnt`, 'r'), closeSync);
       await api.jobs.pinForStore(caller, 'uses-store');
       await submissionsOf(api).mountInJob(caller.uid, caller.gid, namespace);

@@ -5,7 +5,7 @@ const SUBMITTERS = ['sbatch', 'snakemake', 'nextflow'];
 const LEADERS = new Set(
   'if then else elif do while until time exec eval trap command env nohup nice timeout xargs parallel srun'.split(' '),
 );
-/** The programs that do so after certain words. */
+/** The beginnings of command lines that run the rest of the line, such as `conda run -n NAME`. */
 const LAUNCHER =
   /^(?:(?:conda|mamba|micromamba) run(?: (?:-[np]|--name|--prefix) \S+| -\S+)*|python[\d.]* -m|(?:ba)?sh -l?c) /;
 /** An option, its number, or an assignment. */

@@ -1,6 +1,6 @@
 // The variables of a Slurm job that only its host can set, because the job gets its environment before it is queued.
 
-/** It holds the time limit in seconds. */
+/** This variable marks a Slurm job for its host, and holds the time limit in seconds. */
 const VARIABLE = 'PLUMPOS_SLURM_LAUNCH';
 /** Slurm gives a job without a limit an end in one year. */
 const UNLIMITED_MINUTES = 365 * 24 * 60;
