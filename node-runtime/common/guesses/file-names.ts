@@ -61,3 +61,9 @@ export function isUnfinishedName(file: string): boolean {
 export function isSetAside(before: string, after: string): boolean {
   return path.basename(after).startsWith(path.basename(before));
 }
+
+/**
+ * While liblockfile takes a lock, it has a file with this prefix and its PID. On a host it would otherwise remove the
+ * lock of another job now and then, and both would run at once.
+ */
+export const DOT_LOCK_PREFIX = '.lk';

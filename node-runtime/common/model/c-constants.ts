@@ -6,6 +6,7 @@ import { MAX_SHARES, MFS } from './mfs.ts';
 import { PATHS } from './paths.ts';
 import { BLOCK_PORTS, FILE_PORTS, PORTS } from './net/ports.ts';
 import { CLUE_MARKS } from '../guesses/clues.ts';
+import { DOT_LOCK_PREFIX } from '../guesses/file-names.ts';
 import { SCRIPT_MARKS } from '../guesses/program-text.ts';
 import { INTERPRETER_COMMANDS, LEAK_CHECKERS } from '../guesses/programs.ts';
 
@@ -66,6 +67,7 @@ export const C_CONSTANTS = {
   MAX_ANONYMOUS_IDS: 10_000,
   /** The inotify watches of a file server count for this id plus its port. No account has such an id. */
   FIRST_WATCHER_ID: 0x7100_0000,
+  DOT_LOCK_PREFIX,
   INTERPRETER_COMMANDS,
   LEAK_CHECKERS,
   ...CLUE_MARKS,

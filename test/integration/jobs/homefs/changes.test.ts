@@ -65,17 +65,39 @@ for _ in range(20):
 for (const copy of ['cp f copy', 'tar -cS f | tar -xO >copy'])
   test.serial(`${copy} gets what the same host has written through a mapping`, async (t) => {
     const program = `import mmap, os
-memory = mmap.mmap(os.open('f', os.O_RDWR), 0)
+witness, memory = (mmap.mmap(os.open(name, os.O_RDWR), 0) for name in ('witness', 'f'))
+witness[:6] = b'synced'
 memory[4_000_000:4_000_004] = b'data'
 print(flush=True)
 input()`;
     // The page must stay dirty during the copy. Without a minimum share of the cache, Linux 6.12 writes it after 5 s.
     await rig.asRoot('echo 1 >/sys/class/bdi/$(mountpoint -d one)/min_ratio');
     // A child of the program would close the file, which writes the mapping home.
-    const script = `cd $A; rm -f f; truncate -s 8M $H/f; stat f >/dev/null; coproc python3 -c "${program}"
-      read <&\${COPROC[0]}; ${copy}; echo >&\${COPROC[1]}; wait; tr -d '\\0' <copy`;
-    t.is(await inViews('mapped', script), 'data');
+    const script = `cd $A; rm -f f witness; truncate -s 8M $H/f $H/witness; stat f >/dev/null; coproc python3 -c "${program}"
+      read <&\${COPROC[0]}; ${copy}; grep -ao synced $H/witness; echo >&\${COPROC[1]}; wait; tr -d '\\0' <copy`;
+    // A sync(2) anywhere on this machine cleans the page too, so only a run with a dirty witness counts.
+    let output = await inViews('mapped', script);
+    for (let run = 1; run < 10 && output.includes('synced'); run++) output = await inViews('mapped', script);
+    t.is(output, 'data');
   });
+
+test.serial("the calls of dotlockfile leave the next owner's lock alone, and still break a stale one", async (t) => {
+  const program = `import contextlib, os, sys
+def change_at_home(command):
+    os.system(command + ' $H/lock; stat -f . >/dev/null')
+def remove():
+    with contextlib.suppress(FileNotFoundError):
+        os.unlink('lock')
+    print('kept' if os.path.exists('$H/lock') else 'removed', end=' ')
+open(sys.argv[1], 'x').close()
+change_at_home('touch'); os.lstat('lock')
+change_at_home('rm'); assert not os.path.exists('lock')
+change_at_home('touch'); remove()
+change_at_home('rm -f'); assert not os.path.exists('lock')
+change_at_home('touch'); open('lock').close(); remove()`;
+  t.is(await inViews('dot-lock', `cd $A; python3 -c "${program}" .lk04711chead`), 'kept removed ');
+  t.is(await inViews('dot-lock', `cd $A; python3 -c "${program}" other`), 'removed removed ');
+});
 
 test.serial('a running program continues when home overwrites it, and the next start runs the new one', async (t) => {
   const script = `cp /bin/bash $H/program; cat $A/program >/dev/null; export H A
