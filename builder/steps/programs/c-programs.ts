@@ -21,6 +21,7 @@ const DIRECTORY_OF = {
   mfs: 'node-runtime/jobs/mfs/native/mfs',
   'mount-store': 'node-runtime/policy/submissions/native/mount-store',
   plumpos: 'node-runtime/jobs/home/native/plumpos',
+  'pmix-server.so': 'node-runtime/tools/commands/slurm/native/pmix-server.so',
   relay: 'node-runtime/jobs/job/native/relay',
   'restore-tty.so': 'node-runtime/system/criu/native/restore-tty.so',
   shim: 'node-runtime/jobs/host/native/shim',
@@ -33,7 +34,7 @@ export const C_PROGRAMS = Object.keys(DIRECTORY_OF) as readonly CProgram[];
 /** Only the native lab uses these, and brings them along. */
 const NATIVE_LAB_PROGRAMS: readonly CProgram[] = ['lab-criu.so', 'lab-link', 'lab-tunnel'];
 /** Only a head keeps Slurm jobs. Their hosts read these programs from there. */
-export const HEAD_PROGRAMS: readonly CProgram[] = ['mount-store', 'srun'];
+export const HEAD_PROGRAMS: readonly CProgram[] = ['mount-store', 'pmix-server.so', 'srun'];
 /** The programs of a node. */
 export const IMAGE_PROGRAMS = C_PROGRAMS.filter((name) => ![...NATIVE_LAB_PROGRAMS, ...HEAD_PROGRAMS].includes(name));
 

@@ -44,6 +44,8 @@ export const C_CONSTANTS = {
   SLURM_DIRECTORY_VARIABLE: 'PLUMPOS_SLURM_JOB',
   /** The size of one record in that directory's file `steps`. */
   SLURM_STEP_BYTES: 128,
+  /** The tasks of one step: Slurm's default MaxTasksPerNode. */
+  SLURM_MAX_TASKS: 512,
   /** The hidden command of the tools that makes an srun outside a job into one. */
   SLURM_ALLOCATION_COMMAND: 'internal-allocation',
   MAX_CAPTURED_PROCESSES: 256,

@@ -19,19 +19,26 @@ const UNUSED = /^(?:libllvm|llvm|libz3|mesa-|gfortran|libgfortran-|auto|m4$|libj
 const CONFIGURE = `tar -xf /root/modules.tar -C /usr/lib/python3/dist-packages
 mkdir -p /etc/ssl/certs; cat /usr/share/ca-certificates/mozilla/* >/etc/ssl/certs/ca-certificates.crt`;
 const ENVIRONMENT = 'export PLUMPOS_NOT=head PYTHONPYCACHEPREFIX=/tmp/python-cache LANG=C.UTF-8\n';
-/** Each rank prints its number. With an argument, the last one then fails. */
+/** Each rank prints its number once the file `hold` is gone. An argument says how the last one fails. */
 const RANKS = `#include <mpi.h>
 #include <stdio.h>
+#include <unistd.h>
 
 int main(int argc, char **argv)
 {
-  int rank, size;
+  int rank, size, one = 1;
   MPI_Init(&argc, &argv);
   MPI_Comm_rank(MPI_COMM_WORLD, &rank);
-  MPI_Comm_size(MPI_COMM_WORLD, &size);
+  char fault = argc > 1 && rank == 1 ? *argv[1] : 0;
+  if (fault == 'a') MPI_Abort(MPI_COMM_WORLD, 7);
+  if (fault == 'l') return 0;
+  MPI_Barrier(MPI_COMM_WORLD);
+  fclose(fopen("ready", "w"));
+  while (access("hold", F_OK) == 0) usleep(100000);
+  MPI_Allreduce(&one, &size, 1, MPI_INT, MPI_SUM, MPI_COMM_WORLD);
   printf("rank %d of %d\\n", rank, size);
   MPI_Finalize();
-  return argc > 1 && rank == size - 1;
+  return fault == 'f';
 }`;
 
 const lab = new LabUnderTest();
@@ -65,24 +72,47 @@ async function run(directory, script) {
   };
 }
 
-for (const [name, suffix] of Object.entries({ MPICH: 'mpich', 'Open MPI': 'openmpi' }))
-  nativeTest(`the launcher of ${name} forms one world in a job, and srun says to use it`, async (t) => {
-    const launcher = suffix === 'mpich' ? 'mpiexec.hydra' : 'mpirun.openmpi';
-    const job = (log, command) => `sbatch -QW -n 2 -t 2 -o ${log} --wrap '${command}'; echo "status $?"`;
-    const { output, ...jobs } = await run(
-      suffix,
-      `${scriptFile('ranks.c', RANKS)}mpicc.${suffix} -o ranks ranks.c || exit
-${job('good', `${launcher} ./ranks`)}; sort good
-${job('bad', `${launcher} ./ranks fail`)}
-${job('direct', 'srun ./ranks; echo end')}; grep -c '^rank' direct; grep -o 'mpirun -n.*' direct | uniq
-${job('single', 'srun -n 1 ./ranks')}; cat single`,
-    );
-    t.regex(
-      output,
-      /^status 0\nrank 0 of 2\nrank 1 of 2\nstatus [1-9]\d*\nstatus 1\n0\nmpirun -n 2 \.\/ranks\nstatus 0\nrank 0 of 1$/,
-    );
-    t.deepEqual(jobs, { states: ['COMPLETED', 'FAILED', 'FAILED', 'COMPLETED'], isOnNodes: true });
+const job = (log, command) => `sbatch -QW -n 2 -t 2 -o ${log} --wrap '${command}' && echo passed || echo failed`;
+const compile = (suffix) => `${scriptFile('ranks.c', RANKS)}mpicc.${suffix} -o ranks ranks.c || exit\n`;
+const WORLD = 'rank 0 of 2\nrank 1 of 2';
+
+for (const [name, suffix] of Object.entries({ MPICH: 'mpich', 'Open MPI': 'openmpi' })) {
+  for (const launcher of [suffix === 'mpich' ? 'mpiexec.hydra' : 'mpirun.openmpi', 'srun'])
+    nativeTest(`${launcher} forms one world of ${name}, and reports a failed rank`, async (t) => {
+      const script = `${job('good', `${launcher} ./ranks`)}; sort good; ${job('bad', `${launcher} ./ranks fail`)}`;
+      t.deepEqual(await run(`${suffix}-${launcher}`, compile(suffix) + script), {
+        output: `passed\n${WORLD}\nfailed`,
+        states: ['COMPLETED', 'FAILED'],
+        isOnNodes: true,
+      });
+    });
+
+  nativeTest(`srun ends a step of ${name} that has lost a rank, and runs a single task alone`, async (t) => {
+    const script = `${job('abort', 'srun ./ranks abort')}; grep -o 'task 1 called.*' abort
+${job('leave', 'srun ./ranks leave')}; grep -o 'without calling.*' leave
+${job('single', 'srun srun -n 1 ./ranks')}; cat single`;
+    const { output, states } = await run(`${suffix}-faults`, compile(suffix) + script);
+    t.deepEqual(output.split('\n'), [
+      'failed',
+      'task 1 called MPI_Abort with error code 7',
+      'failed',
+      'without calling MPI_Finalize',
+      'passed',
+      'rank 0 of 1',
+      'rank 0 of 1',
+    ]);
+    t.deepEqual(states, ['FAILED', 'FAILED', 'COMPLETED']);
   });
+}
+
+nativeTest('a job migrates in the middle of a step of Open MPI', async (t) => {
+  const script = `unset PLUMPOS_NOT; touch hold; sbatch -Q -n 2 -t 2 -o log --wrap 'echo $$ >pid; srun ./ranks'
+timeout 60 sh -c 'until [ -e ready ]; do sleep 0.1; done'
+plumpos migrate $(cat pid) $(squeue -h -o %N | sed 's/head/n1/; t; s/n1/head/') 2>&1 >/dev/null && echo moved; rm hold`;
+  const { output, states } = await run('moving', compile('openmpi') + script);
+  t.regex(output, /^moved$/m);
+  t.deepEqual([states, await userShell(lab, 'moving')('sort log')], [['COMPLETED'], WORLD]);
+});
 
 nativeTest('submitit chooses Slurm by itself, and gets the results and the error of its jobs', async (t) => {
   const program = `import submitit
@@ -110,4 +140,20 @@ with SLURMCluster(cores=1, memory="1GB", queue="long", interface="eth0") as clus
     print(client.submit(sum, squares).result(), type(client.submit(divmod, 1, 0).exception()).__name__)`;
   const { output, states, isOnNodes } = await run('dask', `${scriptFile('sum.py', program)}timeout 200 python3 sum.py`);
   t.deepEqual([output, states.length, isOnNodes], ['30 ZeroDivisionError', 2, true]);
+});
+
+nativeTest('dask-jobqueue reports the death of a worker, whose job is FAILED', async (t) => {
+  const program = `import dask, os
+from dask_jobqueue import SLURMCluster
+from distributed import Client
+dask.config.set({"distributed.scheduler.allowed-failures": 0})
+with SLURMCluster(cores=1, memory="1GB", interface="eth0", nanny=False) as cluster, Client(cluster) as client:
+    cluster.scale(jobs=1)
+    print(type(client.submit(os._exit, 3).exception()).__name__)
+    os.system("while squeue -h | grep -q .; do sleep 0.1; done")`;
+  t.deepEqual(await run('dask-death', `${scriptFile('die.py', program)}timeout 200 python3 die.py`), {
+    output: 'KilledWorker',
+    states: ['FAILED'],
+    isOnNodes: true,
+  });
 });

@@ -84,6 +84,8 @@ test.serial('the first query keeps a job at home, but asking about itself does n
 test.serial('a job whose sbatch or srun is refused fails, and its log says what to do', async (t) => {
   for (const [command, advice] of [
     ["sbatch --wrap 'touch never'", /counts as FAILED.*runs on another PC.*sbatch -w head/],
+    ['env -i $(which sbatch) --wrap true', /counts as FAILED.*runs on another PC/],
+    [`srun -O -n 2 bash -c 'echo cmd=init pmi_version=2 >&$PMI_FD; sleep 60'`, /counts as FAILED.*mpirun -n 2 bash/],
     ['scancel $SLURM_JOB_ID', /counts as FAILED.*scancel: this job cannot/],
     ['srun true : false', /counts as FAILED.*':' is refused/],
     ['srun --multi-prog list', /counts as FAILED.*'--multi-prog' is refused/],
@@ -93,6 +95,7 @@ test.serial('a job whose sbatch or srun is refused fails, and its log says what 
     t.regex(await sh('cat log; ls'), advice);
   }
   t.like(await sh.try(`sbatch -W -w n1 -o log --wrap 'squeue; echo end'`), { status: 0 });
+  t.like(await sh.try(`srun -w n1 sh -c 'sbatch --wrap true; echo end'`), { status: 1 });
 });
 
 test.serial('srun is found without any PATH, starts 512 tasks, and is not hidden silently', async (t) => {

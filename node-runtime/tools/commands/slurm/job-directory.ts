@@ -3,6 +3,8 @@ import { closeSync, constants, fstatSync, globSync, openSync, readSync, writeSyn
 import path from 'node:path';
 import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 import { PATHS } from '../../../common/model/paths.ts';
+import { readText } from '../../../system/linux/files/read-text.ts';
+import { readStat } from '../../../system/linux/process/process-state.ts';
 import type { Task } from './tasks.ts';
 
 const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
@@ -54,7 +56,7 @@ export function signalSteps(directory: string, signal: number): void {
 
 /** Keeps the Slurm job around this process, if there is one, from ending as COMPLETED. */
 export function noteRefusal(reason: string): void {
-  const directory = process.env[C_CONSTANTS.SLURM_DIRECTORY_VARIABLE];
+  const directory = directoryAround(process.pid);
   if (directory !== undefined) appendIn(directory, 'refused', Buffer.from(`${reason}\n`));
 }
 
@@ -68,9 +70,18 @@ export function writeDescription(directory: string, task: Task): void {
 
 /** Returns the Slurm job around this process as it was before its start, if there is one. */
 export function ownDescription(): Task | undefined {
-  const directory = process.env[C_CONSTANTS.SLURM_DIRECTORY_VARIABLE];
+  const directory = directoryAround(process.pid);
   const text = directory === undefined ? '' : readIn(directory, 'job.json', MAX_TEXT_BYTES).toString();
   return text === '' ? undefined : (JSON.parse(text) as Task);
+}
+
+/** A command may have lost the job's variables, as under `env -i`, while a process above it still has them. */
+function directoryAround(pid: number): string | undefined {
+  const prefix = `${C_CONSTANTS.SLURM_DIRECTORY_VARIABLE}=`;
+  const variables = readText(`/proc/${pid}/environ`).split('\0');
+  const directory = variables.find((variable) => variable.startsWith(prefix))?.slice(prefix.length);
+  const parent = readStat(pid)?.parent ?? 0;
+  return directory ?? (parent > 1 ? directoryAround(parent) : undefined);
 }
 
 /** A job can replace these files with anything, and must not be able to block its supervisor. */

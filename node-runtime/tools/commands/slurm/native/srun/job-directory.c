@@ -16,7 +16,18 @@
 
 static off_t signals_taken;
 
-/* The job of an srun in the foreground has no directory. */
+/* /dev/shm is the job's own: it migrates with the job, and ends with it. */
+int job_ensure_directory(void)
+{
+	char directory[] = "/dev/shm/srun.XXXXXX";
+	if (getenv(SLURM_DIRECTORY_VARIABLE) != NULL)
+		return 0;
+	if (mkdtemp(directory) == NULL || setenv(SLURM_DIRECTORY_VARIABLE, directory, 1) < 0)
+		fail("Unable to create step: %s: %s", directory, strerror(errno));
+	return 1;
+}
+
+/* An srun outside a job has no directory. */
 static const char *path_of(const char *name)
 {
 	static char path[PATH_MAX];
@@ -90,4 +101,9 @@ void job_note_refusal(const char *reason)
 		return;
 	dprintf(fd, "srun: %s\n", reason);
 	close(fd);
+}
+
+int job_has_refusal(void)
+{
+	return size_of("refused") > 0;
 }

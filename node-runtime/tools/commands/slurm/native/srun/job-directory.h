@@ -8,6 +8,9 @@ struct step_record {
 	const char *name;
 };
 
+/* The job of an srun in the foreground has no supervisor. Returns whether this call has made its directory. */
+int job_ensure_directory(void);
+
 /* Gives the step its id and its start time, and records it. No other srun of the job may do so at the same time. */
 void job_add_step(struct step_record *step);
 
@@ -17,5 +20,6 @@ void job_end_step(struct step_record *step);
 int job_take_signal(void);
 
 void job_note_refusal(const char *reason);
+int job_has_refusal(void);
 
 #endif

@@ -5,7 +5,6 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,11 +14,10 @@
 #include "job-directory.h"
 #include "native/clock.h"
 #include "options.h"
+#include "own-path.h"
 #include "report.h"
 #include "step.h"
 
-/* Slurm's default MaxTasksPerNode. */
-enum { MAX_TASKS = 512 };
 enum { MIN_RETRY_MS = 10, MAX_RETRY_MS = 300, NOTICE_MS = 60000 };
 
 static const char *name_of(const struct options *options)
@@ -49,11 +47,7 @@ static char **add_count(char **args, const char *name, long count)
 static _Noreturn void become_job(const struct options *options, int argc, char **argv)
 {
 	enum { MAX_ADDED = 20 };
-	static char self[PATH_MAX], plumpos[PATH_MAX + sizeof "plumpos"];
-	const char *slash = readlink("/proc/self/exe", self, sizeof self - 1) < 0 ? NULL : strrchr(self, '/');
-	if (slash == NULL)
-		fail("cannot find the programs of PlumpOS");
-	snprintf(plumpos, sizeof plumpos, "%.*s/plumpos", (int)(slash - self), self);
+	char *plumpos = path_beside_self("plumpos");
 	char **args = allocate(argc + MAX_ADDED, sizeof *args), **end = args;
 	*end++ = plumpos;
 	*end++ = SLURM_ALLOCATION_COMMAND;
@@ -68,7 +62,7 @@ static _Noreturn void become_job(const struct options *options, int argc, char *
 	end = add_option(end, "exclusive", options->is_exclusive ? "" : NULL);
 	if (options->overcommits)
 		*end++ = "--overcommit";
-	*end++ = self;
+	*end++ = path_beside_self("srun");
 	memcpy(end, argv + 1, (size_t)argc * sizeof *argv);
 	execv(plumpos, args);
 	fail("%s: %s", plumpos, strerror(errno));
@@ -86,7 +80,7 @@ static int size_step(struct options *options, int total)
 	if (options->cpus_per_task == 0)
 		options->cpus_per_task = count_in_variable("SLURM_CPUS_PER_TASK");
 	long long wanted = (long long)options->tasks * (options->cpus_per_task == 0 ? 1 : options->cpus_per_task);
-	if (options->tasks > MAX_TASKS || (wanted > total && !options->overcommits))
+	if (options->tasks > SLURM_MAX_TASKS || (wanted > total && !options->overcommits))
 		fail("Unable to create step for job %s: More processors requested than permitted",
 		     getenv("SLURM_JOB_ID"));
 	int is_exact = options->is_exact || options->is_exclusive || options->cpus_per_task > 0;
@@ -139,6 +133,10 @@ int main(int argc, char **argv)
 		become_job(&options, argc, argv);
 	struct step_record step = { .cpus = size_step(&options, total), .name = name_of(&options) };
 	step.tasks = options.tasks;
+	int is_whole_job = job_ensure_directory();
 	admit_step(&options, &step, total);
-	return step_run(&options, &step);
+	int status = step_run(&options, &step);
+	if (status == 0 && is_whole_job && job_has_refusal())
+		fail("the job counts as failed, because one of its Slurm commands was refused");
+	return status;
 }

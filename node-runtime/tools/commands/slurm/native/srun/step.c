@@ -6,7 +6,8 @@
 #include <signal.h>
 #include <stdlib.h>
 
-#include "mpi-trap.h"
+#include "mpi/mpi.h"
+#include "mpi/world.h"
 #include "native/clock.h"
 #include "relay.h"
 #include "report.h"
@@ -15,6 +16,8 @@
 enum { SIGNALS_POLL_MS = 1000 };
 /* The time between SIGTERM and SIGKILL, which is Slurm's default KillWait. */
 enum { KILL_WAIT_MS = 30000 };
+/* When an MPI task has failed, the others get this long to end with their own messages and statuses. */
+enum { BROKEN_WORLD_MS = 1000 };
 enum origin { NOT_RECEIVED, FROM_PROCESS, FROM_TERMINAL };
 
 static const int FORWARDED[] = { SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGALRM };
@@ -22,7 +25,7 @@ static volatile sig_atomic_t received[NSIG];
 
 /* The monotonic times at which something is due, or 0. */
 struct deadlines {
-	long long signals, limit, kill;
+	long long signals, limit, world, kill;
 };
 
 static void on_signal(int number, siginfo_t *info, void *context)
@@ -85,35 +88,54 @@ static void check_deadlines(struct deadlines *due, const struct step_record *ste
 		tasks_signal(SIGKILL, 0);
 }
 
-/* Returns whether a task has started MPI. */
-static int wait_for_tasks(const struct options *options, struct step_record *step, int relay_fds)
+static int has_failed(const struct step_record *step)
 {
-	struct pollfd *fds = allocate(MPI_TRAP_FDS + relay_fds, sizeof *fds);
-	long long start = monotonic_ms();
-	struct deadlines due = { start + SIGNALS_POLL_MS,
-		                 options->minutes == 0 ? 0 : start + 60000LL * options->minutes, 0 };
-	int uses_mpi = 0, is_ending = 0;
+	return step->status != 0 || step->signal != 0;
+}
+
+static void wait_for_event(struct pollfd *fds, int relay_fds)
+{
 	sigset_t none;
 	sigemptyset(&none);
-	for (int running; !uses_mpi && (running = tasks_reap(step)) > 0;) {
-		if (!is_ending && options->kills_on_bad_exit && (step->status != 0 || step->signal != 0)) {
+	relay_poll(fds);
+	int count = relay_fds + mpi_poll(fds + relay_fds);
+	if (ppoll(fds, (nfds_t)count, &(struct timespec){ .tv_sec = 1 }, &none) > 0)
+		relay_serve(fds);
+}
+
+/* Returns -1 if the tasks use an MPI that cannot be connected. */
+static int wait_for_tasks(const struct options *options, struct step_record *step, int relay_fds)
+{
+	struct pollfd *fds = allocate(relay_fds + step->tasks + 1, sizeof *fds);
+	long long start = monotonic_ms();
+	struct deadlines due = { .signals = start + SIGNALS_POLL_MS };
+	due.limit = options->minutes == 0 ? 0 : start + 60000LL * options->minutes;
+	int result, mpi_status = 0;
+	for (int is_ending = 0;;) {
+		/* A task's last call is read after its exit, so that the two are judged together. */
+		int running = tasks_reap(step);
+		result = mpi_serve();
+		if (result == 0 && mpi_status == 0 && (mpi_status = world_failure(step->tasks)) != 0)
+			due.world = monotonic_ms() + BROKEN_WORLD_MS;
+		/* The MPI_Abort of MPICH 5 returns to its caller, so the tasks are killed at once. */
+		if (running == 0 || result < 0 || world_is_aborted())
+			break;
+		if (!is_ending && (is_due(&due.world) || (options->kills_on_bad_exit && has_failed(step)))) {
 			tasks_signal(SIGTERM, 0);
 			due.kill = monotonic_ms() + KILL_WAIT_MS;
 			is_ending = 1;
 		}
 		if (due.kill == 0 && options->wait_seconds > 0 && running < step->tasks)
 			due.kill = monotonic_ms() + 1000LL * options->wait_seconds;
-		mpi_trap_poll(fds);
-		relay_poll(fds + MPI_TRAP_FDS);
-		if (ppoll(fds, (nfds_t)MPI_TRAP_FDS + (nfds_t)relay_fds, &(struct timespec){ .tv_sec = 1 }, &none) > 0)
-			relay_serve(fds + MPI_TRAP_FDS);
-		uses_mpi = fds[0].revents != 0 || fds[1].revents != 0;
+		wait_for_event(fds, relay_fds);
 		/* This may take a SIGCHLD, so the tasks are reaped between it and the next wait. */
 		forward_signals();
 		check_deadlines(&due, step);
 	}
+	if (!has_failed(step))
+		step->status = mpi_status;
 	free(fds);
-	return uses_mpi;
+	return result;
 }
 
 /* A shell stops its loop at Ctrl-C only if the command has died of that signal. */
@@ -131,13 +153,13 @@ int step_run(const struct options *options, struct step_record *step)
 	int relay_fds = relay_open(options);
 	catch_signals();
 	tasks_start(options, step);
-	int uses_mpi = wait_for_tasks(options, step, relay_fds);
+	int is_unconnected = wait_for_tasks(options, step, relay_fds) < 0;
 	tasks_signal(SIGKILL, 0);
-	if ((relay_finish() < 0 || uses_mpi) && step->signal == 0 && step->status == 0)
+	if ((relay_finish() < 0 || is_unconnected) && !has_failed(step))
 		step->status = 1;
 	job_end_step(step);
-	if (uses_mpi)
-		mpi_trap_refuse(options);
+	if (is_unconnected)
+		mpi_refuse(options);
 	if (step->signal == SIGINT)
 		die_of_interrupt();
 	return step->signal == 0 ? step->status : 128 + step->signal;

@@ -12,7 +12,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "mpi-trap.h"
+#include "mpi/mpi.h"
+#include "mpi/world.h"
 #include "relay.h"
 #include "report.h"
 #include "task-files.h"
@@ -25,7 +26,7 @@ struct task {
 
 static struct task *tasks;
 static int task_count, has_groups;
-/* The caller's limit, which the tasks get back. srun itself needs up to six descriptors for each. */
+/* The caller's limit, which the tasks get back. srun itself needs up to seven descriptors for each. */
 static struct rlimit open_files;
 
 /* As in Slurm, the status of a task that cannot be executed is the errno. */
@@ -55,7 +56,6 @@ static _Noreturn void become_task(const struct options *options, int rank, pid_t
 	if (options->directory != NULL && chdir(options->directory) < 0)
 		fail("couldn't chdir to `%s': %s", options->directory, strerror(errno));
 	variables_for_task(rank);
-	mpi_trap_for_task(rank);
 	setrlimit(RLIMIT_NOFILE, &open_files);
 	for (int number = 1; number < SIGRTMIN; number++)
 		signal(number, SIG_DFL);
@@ -71,11 +71,14 @@ static void start_task(const struct options *options, int rank, const char *sear
 	pid_t parent = getpid();
 	memcpy(files, task->fds, sizeof files);
 	relay_connect(rank, task->fds);
+	int mpi_fd = mpi_connect(rank);
 	task->pid = fork();
 	if (task->pid < 0)
 		refuse("Unable to start task %d: %s", rank, strerror(errno));
 	if (task->pid == 0)
 		become_task(options, rank, parent, search);
+	if (mpi_fd >= 0)
+		close(mpi_fd);
 	if (has_groups)
 		setpgid(task->pid, task->pid);
 	for (int fd = 0; fd < 3; fd++)
@@ -96,7 +99,7 @@ void tasks_start(const struct options *options, const struct step_record *step)
 	for (int rank = 0; rank < task_count; rank++)
 		task_files_open(options, step->id, rank, tasks[rank].fds);
 	variables_for_step(options, step);
-	mpi_trap_open(options);
+	mpi_open(options);
 	for (int rank = 0; rank < task_count; rank++)
 		start_task(options, rank, search == NULL ? "" : search);
 	free(search);
@@ -122,6 +125,7 @@ int tasks_reap(struct step_record *step)
 	for (int rank = 0, status; rank < task_count; rank++) {
 		if (tasks[rank].pid > 0 && waitpid(tasks[rank].pid, &status, WNOHANG) > 0) {
 			tasks[rank].pid = 0;
+			world_note_exit(rank);
 			take_result(step, rank, status);
 		}
 		running += tasks[rank].pid > 0;
