@@ -79,7 +79,7 @@ const WORLD = 'rank 0 of 2\nrank 1 of 2';
 for (const [name, suffix] of Object.entries({ MPICH: 'mpich', 'Open MPI': 'openmpi' })) {
   for (const launcher of [suffix === 'mpich' ? 'mpiexec.hydra' : 'mpirun.openmpi', 'srun'])
     nativeTest(`${launcher} forms one world of ${name}, and reports a failed rank`, async (t) => {
-      const script = `${job('good', `${launcher} ./ranks`)}; sort good; ${job('bad', `${launcher} ./ranks fail`)}`;
+      const script = `${job('good', `${launcher} ./ranks && find /dev/shm -type f`)}; sort good; ${job('bad', `${launcher} ./ranks fail`)}`;
       t.deepEqual(await run(`${suffix}-${launcher}`, compile(suffix) + script), {
         output: `passed\n${WORLD}\nfailed`,
         states: ['COMPLETED', 'FAILED'],

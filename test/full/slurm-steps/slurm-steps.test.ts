@@ -86,6 +86,8 @@ test.serial('a job whose sbatch or srun is refused fails, and its log says what 
     ["sbatch --wrap 'touch never'", /counts as FAILED.*runs on another PC.*sbatch -w head/],
     ['env -i $(which sbatch) --wrap true', /counts as FAILED.*runs on another PC/],
     [`srun -O -n 2 bash -c 'echo cmd=init pmi_version=2 >&$PMI_FD; sleep 60'`, /counts as FAILED.*mpirun -n 2 bash/],
+    ['env -i $(which srun) --multi-prog list', /counts as FAILED.*'--multi-prog' is refused/],
+    ['sbatch --hold --wrap true', /counts as FAILED.*--hold is refused/],
     ['scancel $SLURM_JOB_ID', /counts as FAILED.*scancel: this job cannot/],
     ['srun true : false', /counts as FAILED.*':' is refused/],
     ['srun --multi-prog list', /counts as FAILED.*'--multi-prog' is refused/],

@@ -44,8 +44,12 @@ struct pmix_module {
 	int (*aborted)(const struct pmix_proc *proc, void *object, int status, const char *message);
 	int (*fence)(const struct pmix_proc *procs, size_t proc_count, const struct pmix_info *info, size_t info_count,
 	             char *data, size_t length, pmix_fence_done *done, void *context);
-	/* Each version of the standard adds calls. The library refuses those that are NULL. */
-	void *unsupported[128];
+	/* The library refuses the calls that are NULL. */
+	void *unsupported[13];
+	void (*log)(const struct pmix_proc *proc, const struct pmix_info *data, size_t count,
+	            const struct pmix_info *directives, size_t directive_count, pmix_done *done, void *context);
+	/* Each version of the standard adds calls. */
+	void *later[128];
 };
 
 int PMIx_server_init(struct pmix_module *module, struct pmix_info *info, size_t count);

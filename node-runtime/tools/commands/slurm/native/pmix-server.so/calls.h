@@ -1,4 +1,4 @@
-/* What srun and its PMIx server agree on. The server also reads PMIX_NAMESPACE and PMI_SIZE, as the tasks do. */
+/* What srun and its PMIx server agree on. The server also reads PMIX_NAMESPACE and SLURM_STEP_NUM_TASKS. */
 #ifndef PMIX_SERVER_CALLS_H
 #define PMIX_SERVER_CALLS_H
 
@@ -6,6 +6,8 @@
 enum { PMIX_LISTENER_FD = 3, PMIX_EVENTS_FD };
 
 #define PMIX_SERVER_NAME "plumpos-srun"
+/* It names a directory that srun removes after the step. */
+#define PMIX_DIRECTORY_VARIABLE "PMIX_SERVER_TMPDIR"
 
 enum mpi_event_kind { MPI_INITIALIZED, MPI_FINALIZED, MPI_ABORTED };
 

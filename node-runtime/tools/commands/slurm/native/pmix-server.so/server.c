@@ -4,6 +4,8 @@
  */
 #define _GNU_SOURCE
 #include <errno.h>
+#include <limits.h>
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -71,7 +73,9 @@ static int on_finalized(const struct pmix_proc *proc, void *object, pmix_done *d
 
 static int on_aborted(const struct pmix_proc *proc, void *object, int status, const char *message)
 {
-	(void)object, (void)message;
+	(void)object;
+	if (message != NULL && *message != 0)
+		dprintf(2, "srun: error: task %u: %s\n", proc->rank, message);
 	return send_event(MPI_ABORTED, proc, status);
 }
 
@@ -82,6 +86,44 @@ static int on_fence(const struct pmix_proc *procs, size_t proc_count, const stru
 	(void)procs, (void)proc_count, (void)info, (void)info_count;
 	done(PMIX_SUCCESS, data, length, context, free, data);
 	return PMIX_SUCCESS;
+}
+
+struct completion {
+	pmix_done *done;
+	void *context;
+};
+
+static void *complete(void *argument)
+{
+	struct completion *completion = argument;
+	completion->done(PMIX_SUCCESS, completion->context);
+	free(completion);
+	return NULL;
+}
+
+/* The library holds a lock during a call of on_log(), and `done` takes that lock too. */
+static void complete_in_thread(pmix_done *done, void *context)
+{
+	pthread_t thread;
+	struct completion *completion = malloc(sizeof *completion);
+	if (completion == NULL)
+		_exit(1);
+	*completion = (struct completion){ done, context };
+	if (pthread_create(&thread, NULL, complete, completion) != 0)
+		_exit(1);
+	pthread_detach(thread);
+}
+
+/* Open MPI 5 leaves it to the server to print its error messages. */
+static void on_log(const struct pmix_proc *proc, const struct pmix_info *data, size_t count,
+                   const struct pmix_info *directives, size_t directive_count, pmix_done *done, void *context)
+{
+	(void)proc, (void)directives, (void)directive_count;
+	for (size_t i = 0; i < count; i++)
+		if (data[i].value.type == PMIX_STRING && data[i].value.pointer != NULL)
+			dprintf(2, "%s", (const char *)data[i].value.pointer);
+	if (done != NULL)
+		complete_in_thread(done, context);
 }
 
 static void check(int status, const char *operation)
@@ -120,9 +162,9 @@ static void register_world(const char *namespace, uint32_t size)
 	static char ranks[SLURM_MAX_TASKS * sizeof ",999"];
 	for (uint32_t rank = 0, length = 0; rank < size; rank++)
 		length += (uint32_t)snprintf(ranks + length, sizeof ranks - length, rank == 0 ? "%u" : ",%u", rank);
-	char *host_map, *rank_map, directory[sizeof(struct pmix_proc) + sizeof "/dev/shm/"];
+	char *host_map, *rank_map, directory[PATH_MAX];
 	/* By default all jobs of a user would share one directory in /tmp, which each tries to remove at its end. */
-	snprintf(directory, sizeof directory, "/dev/shm/%s", namespace);
+	snprintf(directory, sizeof directory, "%s/session", getenv(PMIX_DIRECTORY_VARIABLE));
 	check(PMIx_generate_regex(host, &host_map), "list the host");
 	check(PMIx_generate_ppn(ranks, &rank_map), "list the tasks");
 	const struct pmix_info common[] = {
@@ -145,11 +187,11 @@ static void register_world(const char *namespace, uint32_t size)
 
 static __attribute__((constructor)) void serve(void)
 {
-	static struct pmix_module module = { on_connected, on_finalized, on_aborted, on_fence, { 0 } };
+	static struct pmix_module module = { on_connected, on_finalized, on_aborted, on_fence, .log = on_log };
 	struct pmix_info info[] = { POINTER("pmix.srv.nspace", PMIX_STRING, PMIX_SERVER_NAME),
 		                    NUMBER("pmix.srv.rank", PMIX_PROC_RANK, 0) };
 	struct pmix_proc task = { .rank = 0 };
-	const char *namespace = getenv("PMIX_NAMESPACE"), *size_text = getenv("PMI_SIZE");
+	const char *namespace = getenv("PMIX_NAMESPACE"), *size_text = getenv("SLURM_STEP_NUM_TASKS");
 	uint32_t size = size_text == NULL ? 0 : (uint32_t)strtoul(size_text, NULL, 10);
 	if (namespace == NULL || size == 0 || size > SLURM_MAX_TASKS)
 		_exit(1);

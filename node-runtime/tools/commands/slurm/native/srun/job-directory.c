@@ -12,19 +12,16 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "processes.h"
 #include "report.h"
+#include "scratch.h"
 
 static off_t signals_taken;
 
-/* /dev/shm is the job's own: it migrates with the job, and ends with it. */
 int job_ensure_directory(void)
 {
-	char directory[] = "/dev/shm/srun.XXXXXX";
-	if (getenv(SLURM_DIRECTORY_VARIABLE) != NULL)
-		return 0;
-	if (mkdtemp(directory) == NULL || setenv(SLURM_DIRECTORY_VARIABLE, directory, 1) < 0)
-		fail("Unable to create step: %s: %s", directory, strerror(errno));
-	return 1;
+	return getenv(SLURM_DIRECTORY_VARIABLE) == NULL &&
+	       setenv(SLURM_DIRECTORY_VARIABLE, scratch_directory(), 1) == 0;
 }
 
 /* An srun outside a job has no directory. */
@@ -96,6 +93,8 @@ int job_take_signal(void)
 
 void job_note_refusal(const char *reason)
 {
+	/* The script may have cleared the environment, as `env -i` does. */
+	inherit_variable(SLURM_DIRECTORY_VARIABLE);
 	int fd = open(path_of("refused"), O_WRONLY | O_CLOEXEC | O_CREAT, 0600);
 	if (fd < 0)
 		return;

@@ -115,7 +115,7 @@ static int wait_for_tasks(const struct options *options, struct step_record *ste
 		/* A task's last call is read after its exit, so that the two are judged together. */
 		int running = tasks_reap(step);
 		result = mpi_serve();
-		if (result == 0 && mpi_status == 0 && (mpi_status = world_failure(step->tasks)) != 0)
+		if (result == 0 && mpi_status == 0 && (mpi_status = world_failure()) != 0)
 			due.world = monotonic_ms() + BROKEN_WORLD_MS;
 		/* The MPI_Abort of MPICH 5 returns to its caller, so the tasks are killed at once. */
 		if (running == 0 || result < 0 || world_is_aborted())

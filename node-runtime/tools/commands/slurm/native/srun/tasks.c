@@ -99,7 +99,7 @@ void tasks_start(const struct options *options, const struct step_record *step)
 	for (int rank = 0; rank < task_count; rank++)
 		task_files_open(options, step->id, rank, tasks[rank].fds);
 	variables_for_step(options, step);
-	mpi_open(options);
+	mpi_open(options, step->cpus);
 	for (int rank = 0; rank < task_count; rank++)
 		start_task(options, rank, search == NULL ? "" : search);
 	free(search);

@@ -4,16 +4,20 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "../report.h"
+#include "../scratch.h"
 #include "../variables.h"
+#include "native/exec.h"
 #include "native/text.h"
 #include "pmi.h"
 #include "pmix.h"
+#include "world.h"
 
 /* Shell scripts use the descriptors below this one for themselves. */
 enum { FIRST_FREE_FD = 20 };
@@ -37,20 +41,41 @@ static void leave_outer_world(void)
 	*kept = NULL;
 }
 
-void mpi_open(const struct options *options)
+static void configure_open_mpi(int cpus)
+{
+	/* Open MPI 5 tells the shared memory of two steps apart by only 16 bits, and leaves it to srun to remove it. */
+	static const char *const DIRECTORIES[] = { "OMPI_MCA_btl_sm_backing_directory",
+		                                   "OMPI_MCA_btl_vader_backing_directory",
+		                                   "OMPI_MCA_osc_sm_backing_directory",
+		                                   "OMPI_MCA_osc_rdma_backing_directory" };
+	for (size_t i = 0; i < sizeof DIRECTORIES / sizeof *DIRECTORIES; i++)
+		setenv(DIRECTORIES[i], scratch_directory(), 1);
+	if (task_count > cpus)
+		setenv("OMPI_MCA_mpi_yield_when_idle", "1", 0);
+}
+
+/* Up to version 4, whose daemon is orted, Open MPI refuses to run in a step without a server, even alone. */
+static int has_old_open_mpi(void)
+{
+	char path[PATH_MAX];
+	return find_program("orted", getenv("PATH"), path, sizeof path) == 0;
+}
+
+void mpi_open(const struct options *options, int cpus)
 {
 	static char name[64];
 	leave_outer_world();
-	if (options->tasks == 1 || (options->mpi != NULL && strcmp(options->mpi, "none") == 0))
+	if ((options->mpi != NULL && strcmp(options->mpi, "none") == 0) || (options->tasks == 1 && !has_old_open_mpi()))
 		return;
-	task_count = options->tasks;
-	/* MPI libraries name their temporary files after this. */
 	snprintf(name, sizeof name, "plumpos.%.20s.%d", getenv("SLURM_JOB_ID"), getpid());
-	set_number("PMI_SIZE", task_count);
+	pmix_open(name);
 	/* MPICH 5 refuses to choose between two process managers. */
 	setenv("MPIR_CVAR_PMI_VERSION", "1", 0);
+	task_count = options->tasks;
+	configure_open_mpi(cpus);
+	set_number("PMI_SIZE", task_count);
 	pmi_open(task_count, name);
-	pmix_open(name);
+	world_open(task_count);
 }
 
 int mpi_connect(int rank)

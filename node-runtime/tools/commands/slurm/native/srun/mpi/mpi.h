@@ -6,8 +6,8 @@
 
 #include "../options.h"
 
-/* Names the process managers in the environment, unless there is one task or --mpi=none. */
-void mpi_open(const struct options *options);
+/* Names the process managers in the environment, if the tasks may need them. */
+void mpi_open(const struct options *options, int cpus);
 
 /* Sets the variables of the task that starts next. Returns a descriptor to close after the fork, or -1. */
 int mpi_connect(int rank);

@@ -16,11 +16,11 @@
 #include <unistd.h>
 
 #include "../own-path.h"
+#include "../processes.h"
 #include "../report.h"
+#include "../scratch.h"
 #include "native/io.h"
 #include "world.h"
-
-enum { MAX_PROC_BYTES = 64 << 20 };
 
 /* Each version of the library reads its own variable. */
 static const char *const URI_VARIABLES[] = { "PMIX_SERVER_URI41", "PMIX_SERVER_URI4", "PMIX_SERVER_URI3",
@@ -46,20 +46,6 @@ void pmix_open(const char *world_name)
 	/* The library's other stores need files that a server names before the tasks start. */
 	setenv("PMIX_MCA_gds", "hash", 1);
 	setenv("PMIX_MCA_psec", "native", 1);
-}
-
-/* Returns an allocated text, which is empty if the process has ended. */
-static char *read_process_file(const char *directory, const char *file, size_t *length)
-{
-	char path[64];
-	snprintf(path, sizeof path, "%s/%s", directory, file);
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	char *text = fd < 0 ? NULL : read_whole(fd, MAX_PROC_BYTES, length);
-	if (fd >= 0)
-		close(fd);
-	if (text == NULL)
-		*length = 0;
-	return text == NULL ? allocate(1, 1) : text;
 }
 
 /* Copies the path of the PMIx library that a process has mapped. Returns 0 if there is none. */
@@ -104,6 +90,7 @@ static _Noreturn void become_server(int event_pipe, pid_t parent)
 	for (const char *const *variable = URI_VARIABLES; *variable != NULL; variable++)
 		unsetenv(*variable);
 	snprintf(preloads, sizeof preloads, "%s:%s", path_beside_self("pmix-server.so"), library);
+	setenv(PMIX_DIRECTORY_VARIABLE, scratch_directory(), 1);
 	setenv("LD_PRELOAD", preloads, 1);
 	int spare_listener = fcntl(listener, F_DUPFD_CLOEXEC, PMIX_EVENTS_FD + 1);
 	int spare_pipe = fcntl(event_pipe, F_DUPFD_CLOEXEC, PMIX_EVENTS_FD + 1);

@@ -8,10 +8,16 @@ static struct member {
 	int initialized, finalized, has_exited;
 } members[SLURM_MAX_TASKS];
 static struct mpi_event first_abort;
+static int task_count;
+
+void world_open(int tasks)
+{
+	task_count = tasks;
+}
 
 void world_note(struct mpi_event event)
 {
-	if (event.rank < 0 || event.rank >= SLURM_MAX_TASKS)
+	if (event.rank < 0 || event.rank >= task_count)
 		return;
 	struct member *member = &members[event.rank];
 	if (event.kind == MPI_INITIALIZED)
@@ -32,17 +38,20 @@ int world_is_aborted(void)
 	return first_abort.kind == MPI_ABORTED;
 }
 
-int world_failure(int tasks)
+int world_failure(void)
 {
 	if (world_is_aborted()) {
 		report_error("task %d called MPI_Abort with error code %d", first_abort.rank, first_abort.status);
+		/* The tasks lose their buffered output, so even the code 0 is no success. */
 		return first_abort.status & 0xff ? first_abort.status & 0xff : 1;
 	}
+	if (task_count == 1)
+		return 0;
 	int programs = 0;
-	for (int rank = 0; rank < tasks; rank++)
+	for (int rank = 0; rank < task_count; rank++)
 		if (members[rank].initialized > programs)
 			programs = members[rank].initialized;
-	for (int rank = 0; rank < tasks; rank++) {
+	for (int rank = 0; rank < task_count; rank++) {
 		const struct member *member = &members[rank];
 		if (member->finalized < (member->has_exited ? programs : member->initialized - 1)) {
 			report_error("task %d has left an MPI program without calling %s", rank,

@@ -4,12 +4,15 @@
 
 #include "../../pmix-server.so/calls.h"
 
+/* Without this call no task waits for another, and events are ignored. */
+void world_open(int tasks);
+
 void world_note(struct mpi_event event);
 void world_note_exit(int rank);
 
 int world_is_aborted(void);
 
 /* Returns 0, or prints why the other tasks would wait for ever and returns the exit status for the step. */
-int world_failure(int tasks);
+int world_failure(void);
 
 #endif
