@@ -1,5 +1,5 @@
 // Lint rules, including the import rules that keep the layers in order and every core/ directory pure.
-import { globSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { defineConfig, type OxlintOverride } from 'oxlint';
 import { brokenRule } from './builder/testing/layers.ts';
@@ -92,6 +92,14 @@ const FORMATS: Restriction = {
   message: 'formats/ converts between bytes and data, and imports nothing else of the builder',
 };
 
+/** These files are older than the rule's check of `void` before an assignment or a condition. */
+const OLDER_VOID_FILES = readFileSync(
+  path.join(import.meta.dirname, 'builder/testing/unchecked-void-files.txt'),
+  'utf8',
+)
+  .trim()
+  .split('\n');
+
 export default defineConfig({
   plugins: ['typescript', 'unicorn', 'import', 'node', 'promise', 'oxc'],
   options: { typeAware: true },
@@ -118,6 +126,7 @@ export default defineConfig({
       files: ['test/**/*.ts'],
       rules: { 'max-lines-per-function': 'off', 'import/no-cycle': ['error', { ignoreTypes: true }] },
     },
+    { files: OLDER_VOID_FILES, rules: { 'typescript/no-meaningless-void-operator': 'off' } },
     ENGINE_RULES,
     ...layerRules(),
     restrict(['builder/**/*.ts'], { patterns: [BUILDER] }),

@@ -2,8 +2,7 @@
 
 /** The line of every property, keyed by {@link propertyKey}, or the first problem in the text. Lines count from 1. */
 export type JsonLines =
-  | { readonly lines: ReadonlyMap<string, number> }
-  | { readonly problem: string; readonly line: number };
+  { readonly lines: ReadonlyMap<string, number> } | { readonly problem: string; readonly line: number };
 
 /** Returns the key of a property in {@link JsonLines}, given the names that lead to it. */
 export function propertyKey(path: readonly string[]): string {

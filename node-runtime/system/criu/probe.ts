@@ -8,8 +8,7 @@ import { pageImages } from './wire/page-server.ts';
 
 /** `inconclusive` means that the probe timed out or was killed, which says nothing about CRIU. */
 export type ProbeResult =
-  | { readonly outcome: 'works' }
-  | { readonly outcome: 'fails' | 'inconclusive'; readonly reason: string };
+  { readonly outcome: 'works' } | { readonly outcome: 'fails' | 'inconclusive'; readonly reason: string };
 
 /** Where and how the probe runs. */
 export interface ProbeOptions {

@@ -16,8 +16,7 @@ export interface HpcSettings {
 
 /** The action that a write to an admin file requests. */
 export type AdminRequest =
-  | { readonly set: Readonly<Record<string, boolean | number>> }
-  | { readonly sweep: 'expel' | 'bring' };
+  { readonly set: Readonly<Record<string, boolean | number>> } | { readonly sweep: 'expel' | 'bring' };
 
 /** The numeric files and the setting behind each. */
 const NUMBERS: Readonly<Record<string, 'speed' | 'decaySeconds' | 'slowDecay' | 'fastDecay'>> = {

@@ -5,15 +5,7 @@ import { SENDS_IN_ROUND, waitAfterSend, waitBetweenRounds, waitWhileExtending } 
 
 /** The states of RFC 2131 figure 5, plus PROBING for the conflict check of §3.1 step 5. */
 export type DhcpState =
-  | 'INIT'
-  | 'SELECTING'
-  | 'REQUESTING'
-  | 'PROBING'
-  | 'BOUND'
-  | 'RENEWING'
-  | 'REBINDING'
-  | 'REBOOTING'
-  | 'STOPPED';
+  'INIT' | 'SELECTING' | 'REQUESTING' | 'PROBING' | 'BOUND' | 'RENEWING' | 'REBINDING' | 'REBOOTING' | 'STOPPED';
 
 /** An active lease. */
 export interface Lease extends LeaseTerms {

@@ -14,15 +14,7 @@ export interface ProcessId {
 
 /** `unexported` is anything on a file system that jobs do not see. It is not examined, because that could hang. */
 type DescriptorKind =
-  | 'file'
-  | 'directory'
-  | 'pipe'
-  | 'fifo'
-  | 'socket'
-  | 'terminal'
-  | 'device'
-  | 'unexported'
-  | 'other';
+  'file' | 'directory' | 'pipe' | 'fifo' | 'socket' | 'terminal' | 'device' | 'unexported' | 'other';
 
 /** A connection has `addresses`, as in a job's specification. An `unused` socket is neither bound nor connected. */
 export type SocketFacts =
