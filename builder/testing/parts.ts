@@ -75,7 +75,7 @@ const SLOW_PARTS: readonly Part[] = [
   part('room', 'cluster', '50 native members run 2,000 jobs through faults (needs root)'),
   part('night', 'cluster', 'a sweep of 500 jobs outlives power cuts, a full disk and a broken PC (needs root)'),
   part('waits', 'cluster', 'detached work waits for members, space and its own directory; sweeps retry'),
-  part('upgrade-last', 'cluster', 'a head of the last release is upgraded'),
+  part('upgrade-last', 'cluster', 'a head of the last release is upgraded, and reboots its old node'),
   part('fuzz', 'fuzz', 'the fuzz tests with a fresh seed'),
   part('serve-network', 'integration', 'serve beside firewalls, routers and other DHCP clients'),
   part('sanitizers', 'integration', 'the C programs and the engine under ASan and UBSan'),
