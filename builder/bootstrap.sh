@@ -19,7 +19,7 @@ fail() {
 platform=$(uname -sm)
 [ "$platform" != 'Linux x86_64' ] || [ -e /lib64/ld-linux-x86-64.so.2 ] || platform='Linux without glibc'
 [ "$platform" = 'Linux x86_64' ] ||
-  fail 78 "PlumpOS needs an x86-64 Linux with glibc, and this is $platform; use a virtual machine or a container (docs/builder.md)"
+  fail 78 "PlumpOS needs an x86-64 Linux with glibc, and this is $platform; use a virtual machine or a container (docs/reference/builder.md)"
 
 # Under sudo, a clone's packages are fetched as its owner, who could not replace them otherwise.
 owner=$(stat -c %U "$here/package-lock.json" 2>/dev/null) || owner=root

@@ -8,7 +8,7 @@ const PACKAGE_FILE = /^linux-(?:image|binary-unsigned|binary|base|modules)-(\d[^
 
 /** What to do if a package of a split kernel is missing. */
 export const SPLIT_KERNEL_HINT =
-  'a recent Debian kernel needs linux-base-RELEASE, linux-binary-RELEASE and linux-modules-RELEASE in one directory (docs/image.md)';
+  'a recent Debian kernel needs linux-base-RELEASE, linux-binary-RELEASE and linux-modules-RELEASE in one directory (docs/reference/image.md)';
 
 /**
  * Returns the packages that make up the kernel of `deb`, from the one with its image to the one with its modules. For

@@ -5,7 +5,7 @@ import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { Arch } from './arch.ts';
 import { findImage } from './kernel-files.ts';
 
-/** The forms in which a kernel can be given. docs/image.md describes them. */
+/** The forms in which a kernel can be given. docs/reference/image.md describes them. */
 export type KernelForm = 'stock' | 'folder' | 'deb' | 'tree' | 'bare';
 
 /** Where one kernel of the image comes from. */

@@ -53,7 +53,7 @@ function nextSteps({ root, cwd, out, options }: BuildPlan, iso: string): string[
   const admit = options['pxe-key'] ? '' : `, and then in another terminal: sudo ${launcher} admit --all`;
   return [
     `Try it in a VM:  ${launcher} boot ${iso}`,
-    `USB stick:       sudo dd if=${iso} of=/dev/sdX bs=4M conv=fsync status=progress   (sdX: docs/getting-started.md)`,
+    `USB stick:       sudo dd if=${iso} of=/dev/sdX bs=4M conv=fsync status=progress   (sdX: docs/guide/getting-started.md)`,
     ...(options.arch === 'amd64' ? [`Join this PC:    ${joinCommand(launcher, cwd, out, options)}`] : []),
     `Network boot:    sudo ${launcher} serve${from}${admit}`,
   ];

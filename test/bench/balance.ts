@@ -1,4 +1,4 @@
-// `plumpos bench balance`: prints the balancing tables of docs/performance.md.
+// `plumpos bench balance`: prints the balancing tables of docs/reference/performance.md.
 import { cpus, loadavg } from 'node:os';
 import { messageOf } from '#runtime/common/base/errors.ts';
 import { playMosix, playPlumpos } from '#runtime/policy/balance/simulator/play.ts';

@@ -34,7 +34,7 @@ function hintFor({ stdout, stderr }: Output): string {
   if (MISSING_KEY.test(stderr) && stderr.includes('is not signed'))
     return "the archive is not signed with Debian's keys; if it has a key of its own, set PLUMPOS_KEYRING to a file with it";
   if (/Release file for \S+ is (expired|not valid yet)/.test(stderr))
-    return "check this machine's clock; for an older state of the archive, name a dated snapshot (docs/builder.md)";
+    return "check this machine's clock; for an older state of the archive, name a dated snapshot (docs/reference/builder.md)";
   if (/Hash Sum mismatch|has unexpected size|BADSIG|signatures were invalid|is not signed/.test(stderr))
     return 'the archive does not match its signed index; try again later, or use another mirror';
   // apt prints this error for an unreachable archive too. Only its standard output shows the server's response.

@@ -50,7 +50,7 @@ export async function fetchNewerCriu(
     if (!(error instanceof PlumpError) || !['PLUMP_FETCH', 'PLUMP_PACKAGE'].includes(error.code)) throw error;
     report.warn(
       `heads get only CRIU ${imageCriu}, so jobs cannot migrate to or from a head with a recent kernel ` +
-        `(docs/image.md): fetching CRIU from Debian ${NEWER_CRIU_SUITE} failed: ${messageOf(error)}`,
+        `(docs/reference/image.md): fetching CRIU from Debian ${NEWER_CRIU_SUITE} failed: ${messageOf(error)}`,
     );
     return undefined;
   }

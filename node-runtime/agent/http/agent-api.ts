@@ -1,4 +1,4 @@
-// The interface between the agent's services and its local HTTP API (docs/api.md).
+// The interface between the agent's services and its local HTTP API (docs/reference/api.md).
 import type { ControlRequest, ControlResult } from '../../common/model/member/member-control.ts';
 import type { NodeView } from '../../common/model/member/member.ts';
 import type { PowerApi } from '../../common/model/member/power.ts';

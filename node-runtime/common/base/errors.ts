@@ -1,6 +1,6 @@
 /**
  * The error catalogue. Lower layers throw a {@link PlumpError}, and only the entry points turn it into text and an exit
- * status. test/unit/docs/errors.test.ts checks that docs/troubleshooting.md lists the same codes.
+ * status. test/unit/docs/errors.test.ts checks that docs/reference/troubleshooting.md lists the same codes.
  */
 
 /** The exit statuses that all commands share. */

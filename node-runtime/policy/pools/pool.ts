@@ -1,4 +1,4 @@
-// Applies this member's role and its CPU limit to the guests that it hosts. See docs/operating.md.
+// Applies this member's role and its CPU limit to the guests that it hosts. See docs/reference/operating.md.
 import { messageOf } from '../../common/base/errors.ts';
 import { type Hours, isWithinHours, parseHours } from '../../common/model/member/hours.ts';
 import type { SettingsFile } from '../settings/job-settings.ts';

@@ -1,4 +1,4 @@
-// The settings that `plumpos ctl` changes, and the file that stores them. See docs/operating.md.
+// The settings that `plumpos ctl` changes, and the file that stores them. See docs/reference/operating.md.
 import os from 'node:os';
 import { readFileSync } from 'node:fs';
 import { boolean, choice, type Decoded, integer, object, optional } from '../../common/base/decoder.ts';

@@ -8,11 +8,11 @@ export const proveVerb = defineVerb({
   name: 'prove',
   group: 'Cluster',
   summary: 'measure the speed-up that the cluster gives to CPU-bound loops',
-  details: `\
-Runs two equal awk loops three times: held on this member, left to the balancer, and placed by hand. A PC with
-more CPUs runs one loop per CPU, plus one for each CPU that other members contribute. A last run starts --per-cpu loops
-for each CPU of the cluster. The speed-up is held ÷ balanced, and the ceiling is held ÷ by hand. The exit status is 1 if
-a loop prints a wrong result. The command takes about five times --seconds. docs/operating.md explains the output.`,
+  details: `Runs two equal awk loops three times: held on this member, left to the balancer, and placed by hand. A
+PC with more CPUs runs one loop per CPU, plus one for each CPU that other members contribute. A last run starts
+--per-cpu loops for each CPU of the cluster. The speed-up is held ÷ balanced, and the ceiling is held ÷ by hand. The
+exit status is 1 if a loop prints a wrong result. The command takes about five times --seconds.
+docs/reference/operating.md explains the output.`,
   examples: [
     'plumpos prove --plain',
     'sudo plumpos prove --user alice --seconds 300',

@@ -12,7 +12,7 @@ export const stressVerb = defineVerb({
 Runs key generation, memory growth, fork storms, system-call checks and file copies through /mfs. It first measures the
 speed-up of each workload on more and more members, and then migrates jobs of all workloads without pause. Every result
 is verified, and the exit status is 1 if anything failed. The report is one HTML file without keys, addresses or user
-names, so you can attach it to a bug report. docs/operating.md explains it.`,
+names, so you can attach it to a bug report. docs/reference/operating.md explains it.`,
   examples: ['plumpos stress', 'sudo plumpos stress --user alice --minutes 60 --report /tmp/stress.html'],
   options: {
     minutes: { type: 'integer', value: 'N', min: 1, default: 5, help: 'approximate duration' },

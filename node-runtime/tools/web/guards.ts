@@ -1,4 +1,4 @@
-// Decides which requests the web server answers: by Host, Origin and token. See docs/security.md.
+// Decides which requests the web server answers: by Host, Origin and token. See docs/reference/security.md.
 import { hash, timingSafeEqual, X509Certificate } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { isIP } from 'node:net';

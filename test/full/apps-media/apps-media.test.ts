@@ -1,4 +1,5 @@
-// Renderers, encoders and image tools behave as docs/applications.md says, and the examples of that page work.
+// Renderers, encoders and image tools behave as docs/reference/applications.md says, and the examples of that page
+// work.
 import { readFileSync } from 'node:fs';
 import { nativeTest, testApplications } from '../../helpers/applications/application-tests.ts';
 import { BLENDER_SCENE, MEDIA } from '../../helpers/applications/media.ts';
@@ -8,7 +9,7 @@ const lab = testApplications(MEDIA);
 
 /** Returns the commands below a heading of the page as a script, without the installation. */
 function example(heading: string): string {
-  const page = readFileSync(new URL('../../../docs/applications.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../docs/reference/applications.md', import.meta.url), 'utf8');
   const section = page.split('\n## ').find((text) => text.startsWith(`${heading}\n`));
   return ['set -e', ...(section?.match(/(?<=^ {4})(?!sudo ).+/gm) ?? [])].join('\n');
 }

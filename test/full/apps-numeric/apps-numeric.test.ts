@@ -1,4 +1,4 @@
-// Programs for numerics and data analysis behave as docs/applications.md says.
+// Programs for numerics and data analysis behave as docs/reference/applications.md says.
 import { testApplications } from '../../helpers/applications/application-tests.ts';
 import { NUMERIC } from '../../helpers/applications/numeric.ts';
 

@@ -1,4 +1,4 @@
-// Compilers, runtimes, LibreOffice and a sandbox behave as docs/applications.md says.
+// Compilers, runtimes, LibreOffice and a sandbox behave as docs/reference/applications.md says.
 import { testApplications } from '../../helpers/applications/application-tests.ts';
 import { TOOLS } from '../../helpers/applications/tools.ts';
 

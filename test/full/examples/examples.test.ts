@@ -1,4 +1,4 @@
-// Runs the scripts of docs/batch.md with Debian's POV-Ray, flac and Open MPI on a head and two nodes.
+// Runs the scripts of docs/reference/batch.md with Debian's POV-Ray, flac and Open MPI on a head and two nodes.
 import { globSync } from 'node:fs';
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';

@@ -1,4 +1,4 @@
-// Executes every `sh` block of docs/getting-started.md as it is printed, and checks what the page says about it.
+// Executes every `sh` block of docs/guide/getting-started.md as it is printed, and checks what the page says about it.
 import { readFileSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
@@ -9,7 +9,7 @@ import { jobsOf } from '../../helpers/policy/loops.ts';
 import { TypedShell } from '../../helpers/common/typed-shell.ts';
 
 const root = path.resolve(import.meta.dirname, '../../..');
-const page = readFileSync(path.join(root, 'docs/getting-started.md'), 'utf8');
+const page = readFileSync(path.join(root, 'docs/guide/getting-started.md'), 'utf8');
 const lines = [...page.matchAll(/^```sh\n([^]*?)\n```$/gm)].flatMap(([, block = '']) => block.split('\n'));
 
 /** The page's claims in its order: how a command starts, its exit status, and what it prints. */

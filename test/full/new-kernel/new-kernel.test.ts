@@ -17,7 +17,7 @@ import { checkSpdx, type Spdx } from '../../helpers/builder/spdx.ts';
 const NEWER_CRIU = '/usr/lib/plumpos/criu-newer/';
 let built = { output: '', final: '' };
 
-/** Puts the three packages into a directory, as the commands of docs/image.md do, and returns the one with the image. */
+/** Puts the three packages into a directory, as the commands of docs/reference/image.md do, and returns the one with the image. */
 async function downloadBackport(directory: string): Promise<string> {
   const archive = environmentSources(process.env, 'trixie').slice(0, 1);
   const sources = archive.map((source) => ({ ...source, suites: ['trixie-backports'] }));

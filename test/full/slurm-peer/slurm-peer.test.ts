@@ -10,7 +10,7 @@ import { scriptFile, userShell } from '../../helpers/lab/user-shell.ts';
 const FIXTURES = path.join(import.meta.dirname, '../../fixtures');
 const JOBS = readdirSync(`${FIXTURES}/slurm-jobs`).map((file) => path.parse(file).name);
 const PATHS = { plumpos: '/usr/lib/plumpos/slurm:/usr/bin:/bin', slurm: '/usr/bin:/bin' };
-/** The notices of a step that has waited, and PlumpOS's warnings. docs/slurm.md names both as differences. */
+/** The notices of a step that has waited, and PlumpOS's warnings. docs/reference/slurm.md names both as differences. */
 const NOTICE = /^(?:srun: (?:Job \d+ step creation|Step created)|plumpos: warning: --mem is not enforced).*\n/gm;
 
 const lab = new LabUnderTest();

@@ -1,4 +1,5 @@
-// Debian's workflow tools run on two nodes with the lines of docs/other-tools.md, and report a failed job as failed.
+// Debian's workflow tools run on two nodes with the lines of docs/reference/other-tools.md, and report a failed job as
+// failed.
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
@@ -22,7 +23,7 @@ cd /usr/lib/x86_64-linux-gnu; ln -s blas/libblas.so.3 lapack/liblapack.so.3 .; l
 const ENVIRONMENT = 'export PLUMPOS_NOT=head PYTHONPYCACHEPREFIX=/tmp/python-cache LANG=C.UTF-8\n';
 
 const lab = new LabUnderTest();
-const page = readFileSync(path.join(import.meta.dirname, '../../../docs/other-tools.md'), 'utf8');
+const page = readFileSync(path.join(import.meta.dirname, '../../../docs/reference/other-tools.md'), 'utf8');
 /** Emulated PCs take many minutes to import these tools. */
 const nativeTest = CAN_RUN_NATIVE ? test.serial : test.serial.skip;
 

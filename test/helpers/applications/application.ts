@@ -1,4 +1,4 @@
-// A row of the table of real applications, which drives their tests and generates docs/applications.md.
+// A row of the table of real applications, which drives their tests and generates docs/reference/applications.md.
 import type { ObstacleKind } from '#runtime/common/model/obstacles/obstacle.ts';
 
 export interface ExpectedRefusal {

@@ -1,4 +1,4 @@
-// Builds an image without a key, with htop and the Slurm recipe of docs/image.md, as a user would.
+// Builds an image without a key, with htop and the Slurm recipe of docs/reference/image.md, as a user would.
 import { randomBytes } from 'node:crypto';
 import { copyFileSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -20,7 +20,7 @@ export async function addSlurmNode(directory: string, keyFile: string, controlle
   const mungeKey = randomBytes(128);
   writeFileSync(file('munge.key'), mungeKey);
   const recipe =
-    /plumpos (package add slurmd .*)/.exec(readFileSync(path.join(root, 'docs/image.md'), 'utf8'))?.[1] ?? '';
+    /plumpos (package add slurmd .*)/.exec(readFileSync(path.join(root, 'docs/reference/image.md'), 'utf8'))?.[1] ?? '';
   await plumpos(directory, recipe.split(' '));
   copyFileSync(path.join(root, 'docs/slurm/slurmd'), file('overlay/etc/plumpos/services/slurmd'));
   writeFileSync(file('overlay/etc/slurm/controller'), `${controller}\n`);

@@ -1,4 +1,4 @@
-// Generates docs/commands.md from the option tables of the commands.
+// Generates docs/reference/commands.md from the option tables of the commands.
 
 import { isSetInColumns, optionName, optionText, otherNames, usageOf } from '#runtime/common/cli/help.ts';
 import { COMMON_OPTIONS } from '#runtime/common/cli/options.ts';

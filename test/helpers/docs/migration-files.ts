@@ -1,4 +1,4 @@
-// The row type of docs/limits.md, its rows about files, and test titles that several rows share.
+// The row type of docs/reference/limits.md, its rows about files, and test titles that several rows share.
 import type { ObstacleKind } from '#runtime/common/model/obstacles/obstacle.ts';
 
 /** A kind of program or resource, and whether it can migrate. */

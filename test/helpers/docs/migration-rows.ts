@@ -1,4 +1,5 @@
-// The rows of the tables in docs/limits.md: what can migrate, what cannot, and the test that proves each claim.
+// The rows of the tables in docs/reference/limits.md: what can migrate, what cannot, and the test that proves each
+// claim.
 import { FILES, KINDS, type MigrationRow, PINNED, REASON_TEST } from './migration-files.ts';
 
 /** One section of the page. */
@@ -179,7 +180,7 @@ const OTHERS: readonly MigrationRow[] = [
   },
   {
     what: 'a thread that sleeps, waits or is blocked in a large write',
-    how: 'the [call continues](internals/migration.md#interrupted-system-calls), except for `sendmmsg` and `recvmmsg`, during which the job stays',
+    how: 'the [call continues](../internals/migration.md#interrupted-system-calls), except for `sendmmsg` and `recvmmsg`, during which the job stays',
     openMosix: '',
     test: 'sleeps, waits and large writes continue through a capture, migrations and a checkpoint',
   },

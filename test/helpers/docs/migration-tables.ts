@@ -1,4 +1,5 @@
-// Renders migration-rows.ts and the kinds of obstacle as the tables in docs/limits.md and docs/openmosix.md.
+// Renders migration-rows.ts and the kinds of obstacle as the tables in docs/reference/limits.md and
+// docs/reference/openmosix.md.
 import { JOB_KINDS } from '#runtime/common/model/obstacles/job-kinds.ts';
 import type { KindRow } from '#runtime/common/model/obstacles/kind.ts';
 import { MEMBER_KINDS } from '#runtime/common/model/obstacles/member-kinds.ts';

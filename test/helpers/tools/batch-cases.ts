@@ -1,5 +1,5 @@
-// Generates command lines that `plumpos batch` and GNU parallel must answer alike. Where docs/batch.md lists a
-// difference, a case either avoids it or gives GNU parallel the form that has the same meaning there.
+// Generates command lines that `plumpos batch` and GNU parallel must answer alike. Where docs/reference/batch.md lists
+// a difference, a case either avoids it or gives GNU parallel the form that has the same meaning there.
 import type { Fuzz } from '../common/fuzz.ts';
 import type { Setup } from './local-batch.ts';
 

@@ -7,7 +7,7 @@ import { MOLECULAR } from '../../helpers/applications/molecular.ts';
 import { NUMERIC } from '../../helpers/applications/numeric.ts';
 import { TOOLS } from '../../helpers/applications/tools.ts';
 
-const PAGE = 'docs/applications.md';
+const PAGE = 'docs/reference/applications.md';
 const GENERATED = /(?<=<!-- generated from test\/helpers\/applications -->\n)[^]*?(?=<!-- end -->)/;
 const HEADER = '| Application | Work | Runs | Sweep | Moves | Saved | Captured |\n|---|---|---|---|---|---|---|';
 

@@ -1,4 +1,4 @@
-// Checks, and on request regenerates, docs/commands.md.
+// Checks, and on request regenerates, docs/reference/commands.md.
 import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { builderVerbs } from '#builder/commands/verbs.ts';
@@ -7,14 +7,14 @@ import { verbNames } from '#runtime/common/cli/cli.ts';
 import { MEMBER_VERBS, WORKSTATION_VERBS } from '#runtime/common/cli/other-verbs.ts';
 import { commandsPage } from '../../helpers/docs/commands-page.ts';
 
-const file = new URL('../../../docs/commands.md', import.meta.url);
+const file = new URL('../../../docs/reference/commands.md', import.meta.url);
 const verbs = [...builderVerbs, ...toolVerbs];
 
-test('docs/commands.md matches the option tables', (t) => {
+test('docs/reference/commands.md matches the option tables', (t) => {
   const page = commandsPage(verbs);
   if (process.env['PLUMPOS_WRITE_DOCS'] === '1') writeFileSync(file, page);
   const same = readFileSync(file, 'utf8') === page;
-  t.true(same, "regenerate it: PLUMPOS_WRITE_DOCS=1 ./plumpos test unit --match 'docs/commands.md'");
+  t.true(same, "regenerate it: PLUMPOS_WRITE_DOCS=1 ./plumpos test unit --match 'docs/reference/commands.md'");
 });
 
 test('every command has a one-line summary, and every option has a help text', (t) => {

@@ -4,14 +4,14 @@ import path from 'node:path';
 import test from 'ava';
 
 const root = path.resolve(import.meta.dirname, '../../..');
-const REFERENCES = ['docs/api.md', 'docs/commands.md'];
+const REFERENCES = ['docs/reference/api.md', 'docs/reference/commands.md'];
 const textOf = (page: string) => readFileSync(path.join(root, page), 'utf8');
 
 const GENERATED = /<!-- generated[^]*?<!-- end -->/g;
 
 const BUDGETS = [
   { pages: 'README.md', maxWords: 900 },
-  { pages: 'docs/*.md', maxWords: 3000 },
+  { pages: 'docs/{guide,reference}/*.md', maxWords: 3000 },
   { pages: 'docs/internals/*.md', maxWords: 3000 },
 ];
 
@@ -24,10 +24,22 @@ for (const { pages, maxWords } of BUDGETS) {
   });
 }
 
-test('the README links to every page of the manual', (t) => {
-  const readme = textOf('README.md');
-  t.deepEqual(
-    globSync('docs/*.md', { cwd: root }).filter((page) => !readme.includes(`](${page})`)),
-    [],
-  );
+test('the guide has at most 10,000 words', (t) => {
+  const words = globSync('docs/guide/*.md', { cwd: root }).flatMap((page) => textOf(page).match(/\S+/g) ?? []).length;
+  t.true(words > 0 && words <= 10_000, `it has ${words}`);
 });
+
+for (const [index, pages] of Object.entries({
+  'README.md': 'docs/guide',
+  'docs/reference/README.md': 'docs/reference',
+}))
+  test(`${index} links to every page in ${pages}`, (t) => {
+    const links = globSync(`${pages}/*.md`, { cwd: root, exclude: [index] }).map((page) =>
+      path.relative(path.dirname(index), page),
+    );
+    t.not(links.length, 0);
+    t.deepEqual(
+      links.filter((link) => !textOf(index).includes(`](${link})`)),
+      [],
+    );
+  });

@@ -1,4 +1,4 @@
-// The rules that decide which programs can start on a 32-bit or an old member. docs/cpus.md explains them.
+// The rules that decide which programs can start on a 32-bit or an old member. docs/reference/cpus.md explains them.
 import { obstacle, type Obstacle } from '../obstacles/obstacle.ts';
 import { type IsaNeed, isaObstacle } from './isa-level.ts';
 

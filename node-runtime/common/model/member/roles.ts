@@ -1,4 +1,4 @@
-// The roles of members in a pool, and the settings that limit a member's guests. See docs/operating.md.
+// The roles of members in a pool, and the settings that limit a member's guests. See docs/reference/operating.md.
 import { choice, integer, optional } from '../../base/decoder.ts';
 import { decodeHours, decodeZone } from './hours.ts';
 

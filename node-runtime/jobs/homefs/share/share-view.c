@@ -1,4 +1,5 @@
-/* Translates ids and inode numbers between this machine and a caller of /mfs. See "/mfs" in docs/security.md. */
+/* Translates ids and inode numbers between this machine and a caller of /mfs. See "/mfs" in docs/reference/security.md.
+ */
 #include "share-view.h"
 
 #include <errno.h>

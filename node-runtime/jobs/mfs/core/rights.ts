@@ -1,4 +1,4 @@
-// Decides with whose rights a file server acts for a caller. See "/mfs" in docs/security.md.
+// Decides with whose rights a file server acts for a caller. See "/mfs" in docs/reference/security.md.
 import { PlumpError } from '../../../common/base/errors.ts';
 import { comingCopies, type Job } from '../../job/core/job.ts';
 import type { JobUser } from '../../../common/model/job/job-spec.ts';

@@ -1,4 +1,5 @@
-// The job log of a batch: one line for each finished job, in the columns of GNU parallel. docs/batch.md has the format.
+// The job log of a batch: one line for each finished job, in the columns of GNU parallel. docs/reference/batch.md has
+// the format.
 import { constants } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import path from 'node:path';

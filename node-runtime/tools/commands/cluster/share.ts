@@ -15,7 +15,7 @@ export const shareVerb = defineVerb({
   details: `\
 Every member sees a shared directory as /mfs/NAME/DIRECTORY, where NAME is this member. Its own users have their own
 rights there, in their jobs too, and everyone else has those of nobody. A head shares nothing by default, and keeps the
-list over reboots. Without a directory, the command prints the list. See docs/operating.md.`,
+list over reboots. Without a directory, the command prints the list. See docs/reference/operating.md.`,
   examples: ['sudo plumpos share /srv/data', 'sudo plumpos share --remove /srv/data'],
   options: {
     'read-only': { type: 'flag', help: 'allow no changes through /mfs' },

@@ -15,8 +15,9 @@ export const statusVerb = defineVerb({
   name: 'status',
   group: 'Cluster',
   summary: "show this member's state, and why it is alone if it is",
-  details: `The exit status is 3 if a check fails. docs/troubleshooting.md explains each check. A report has the
-versions, checks, settings, members, events and, for root, the agent's log. It works while the agent is down, too.`,
+  details: `The exit status is 3 if a check fails. docs/reference/troubleshooting.md explains each check. A report has
+the versions, checks, settings, members, events and, for root, the agent's log. It works while the agent is down,
+too.`,
   examples: ['plumpos status', 'plumpos status --json', 'sudo plumpos status --report report.json'],
   options: {
     json: { type: 'flag', help: 'print the status as one JSON object' },

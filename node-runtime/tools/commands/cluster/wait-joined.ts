@@ -67,7 +67,7 @@ export async function waitJoined(seconds: number, signal: AbortSignal): Promise<
     {
       hint: [
         ...why,
-        "the agent keeps trying; 'plumpos status' shows its state, and docs/troubleshooting.md explains what to do",
+        "the agent keeps trying; 'plumpos status' shows its state, and docs/reference/troubleshooting.md explains what to do",
       ].join('\n  '),
     },
   );

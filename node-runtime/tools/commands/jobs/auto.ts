@@ -18,7 +18,7 @@ export const autoVerb = defineVerb({
 With auto on, a process of yours that has been CPU-bound for some seconds becomes a job and migrates, if another member
 would run it faster. Shells, editors, desktop programs and services are never taken. The switch applies to the calling
 user on this machine, needs no sudo, and lasts over a head's reboots. Turning it off leaves existing jobs where they
-are. 'plumpos ps --all --why' explains each process, and docs/jobs.md has the rules.`,
+are. 'plumpos ps --all --why' explains each process, and docs/reference/jobs.md has the rules.`,
   examples: ['plumpos auto on', 'plumpos auto status --json'],
   options: { json: { type: 'flag', help: 'print the state of the switch as one JSON object' } },
   run: async ({ values, positionals: [action = 'status'], io }) => {

@@ -17,7 +17,7 @@ export const migrateVerb = defineVerb({
 migration first. A job that cannot move keeps running where it is, and the reason is printed. The job keeps running
 while most of its memory is copied, and a terminal shows the progress. With --json, stillMs is the time for which the
 job did not run, and frozenMs is CRIU's part of that time, in which the rest of the memory is transferred. An ordinary
-process of yours first becomes a job and keeps its PID (docs/jobs.md).`,
+process of yours first becomes a job and keeps its PID (docs/reference/jobs.md).`,
   examples: ['plumpos migrate 4711 n2', 'plumpos migrate 4711 home'],
   options: { json: { type: 'flag', help: 'print the migration report as one JSON object' } },
   run: async ({ values, positionals: [pidArg, to], io }) => {

@@ -11,7 +11,7 @@ export const rshVerb = defineVerb({
   details: `\
 Joins the words of COMMAND and runs them with your SHELL, like 'plumpos run --on NODE --scratch --no-tty'. The job's
 host name is the first argument, so MPI tells the jobs apart. Name this PC with the prefix job-, because mpirun does not
-call its launch agent for its own host name. docs/batch.md has the options for Open MPI.`,
+call its launch agent for its own host name. docs/reference/batch.md has the options for Open MPI.`,
   examples: [
     "plumpos rsh n1 'hostname; nproc'",
     "mpirun --mca plm_rsh_agent 'plumpos rsh' --mca plm_rsh_no_tree_spawn 1 --host job-head,job-n1 ./pi",

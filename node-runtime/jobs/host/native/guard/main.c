@@ -1,6 +1,6 @@
 /*
- * guard: lets a job run on a CPU that is unlike the one it knows (docs/cpus.md). Only the agent calls it, with a
- * request on stdin (request.h).
+ * guard: lets a job run on a CPU that is unlike the one it knows (docs/reference/cpus.md). Only the agent calls it,
+ * with a request on stdin (request.h).
  * - scan, adapt: see adapt.h.
  * - registers: see registers.h.
  * - launch, continue PID…: see watch.h.
