@@ -11,8 +11,9 @@ const sh = userShell(lab, 'work');
 const root = (script) => lab.on('head', 'sh', '-ec', script);
 
 const WORK = `set -e
-plumpos sweeps wait $(plumpos batch --detach -k --only n1 --results results echo seed ::: 1 2)
+plumpos sweeps wait $(plumpos batch --detach -k --only n1 echo seed ::: 1 2)
 sbatch -QW -J solver -w n1 --wrap 'exit 3' || :
+plumpos batch --results results echo seed ::: 2
 plumpos mounts --add /srv
 mkdir -p ~/.config/plumpos; echo /srv >~/.config/plumpos/safe-directories`;
 /** Each command reads something that the release has stored, and must print the pattern. */
@@ -20,7 +21,7 @@ const READERS = [
   ['plumpos sweeps output 1', /^seed 1\nseed 2$/],
   ['cat results/1/2/stdout', /^seed 2$/],
   ['sacct -nXP -o jobid,jobname,state,exitcode,nodelist,start,end', /^2\|solver\|FAILED\|3:0\|n1\|/],
-  ['plumpos history ended --csv | head -n 4', /echo seed 2/],
+  ['plumpos history ended --csv | head -n 5', /echo seed 2/],
   ['plumpos mounts --json', /\/srv/],
   ['cd /srv; plumpos batch --dry-run echo {2} ::: a,b', /^echo b$/],
 ];
@@ -35,7 +36,7 @@ test('an upgraded head has what the release has stored, and reboots a node of th
   await root(`plumpos join --peer 10.77.0.1
     echo '{"batch": {"colsep": ","}}' >/srv/plumpos.config.json; chown bob /srv/plumpos.config.json`);
   await sh(WORK);
-  await sh.until('plumpos history ended --csv | wc -l; plumpos ps --json', '4\n[]');
+  await sh.until('plumpos history ended --csv | wc -l; plumpos ps --json', '5\n[]');
   const stored = await readAll();
   for (const [index, [command, pattern]] of READERS.entries()) t.regex(stored[index], pattern, command);
 
