@@ -10,7 +10,7 @@ import { type ApplicationRun, EndedEarly } from './application-run.ts';
 
 export const PLAIN_COMMAND = './app 1 >out.1 2>err.1';
 const STATUS_SAVED = 75;
-const HAS_ENDED = /has ended|ended during|no job|no process/;
+const HAS_ENDED = /the job ended: its deputy is gone|has ended|ended during|no job|no process/;
 
 export interface Trial {
   readonly t: ExecutionContext;
