@@ -5,7 +5,7 @@ export const BLENDER_SCENE = `import bpy, os
 scene = bpy.context.scene
 scene.render.engine = 'CYCLES'
 scene.render.resolution_x, scene.render.resolution_y = 160, 120
-scene.cycles.samples = 6 * int(os.environ['N'])
+scene.cycles.samples = 60 * int(os.environ['N'])
 scene.cycles.use_adaptive_sampling = scene.cycles.use_denoising = False
 cube = bpy.data.objects['Cube']
 for frame in 1, 4:
