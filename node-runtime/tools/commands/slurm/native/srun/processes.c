@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "native/io.h"
+#include "native/process-stat.h"
 #include "report.h"
 
 enum { MAX_PROC_BYTES = 64 << 20 };
@@ -28,9 +29,9 @@ char *read_process_file(const char *directory, const char *file, size_t *length)
 static long parent_of(const char *directory)
 {
 	size_t length;
-	char *status = read_process_file(directory, "status", &length), *line = strstr(status, "\nPPid:");
-	long parent = line == NULL ? 0 : strtol(line + strlen("\nPPid:"), NULL, 10);
-	free(status);
+	char *line = read_process_file(directory, "stat", &length);
+	long parent = (long)stat_number(line, STAT_PARENT);
+	free(line);
 	return parent;
 }
 

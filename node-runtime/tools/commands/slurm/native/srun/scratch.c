@@ -23,7 +23,7 @@ static int remove_entry(const char *path, const struct stat *state, int kind, st
 	return 0;
 }
 
-/* A task that fails before its exec also comes here. */
+/* A forked task that exits before its exec also runs this handler, and must not remove the directory. */
 static void remove_directory(void)
 {
 	if (getpid() == owner)

@@ -22,7 +22,7 @@
 /* Shell scripts use the descriptors below this one for themselves. */
 enum { FIRST_FREE_FD = 20 };
 
-/* It is 0 if the tasks stay unconnected. */
+/* The number of connected tasks, or 0 if the step has no MPI server. */
 static int task_count;
 
 /* The tasks of a nested step must not take the place of the task around them. */
