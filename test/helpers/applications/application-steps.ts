@@ -10,7 +10,6 @@ import { type ApplicationRun, EndedEarly } from './application-run.ts';
 
 export const PLAIN_COMMAND = './app 1 >out.1 2>err.1';
 const STATUS_SAVED = 75;
-const HAS_ENDED = /the job ended: its deputy is gone|has ended|ended during|no job|no process/;
 
 export interface Trial {
   readonly t: ExecutionContext;
@@ -27,26 +26,27 @@ export async function moveAndSave(trial: Trial): Promise<void> {
     const commands = [`migrate ${pid} n2`, `checkpoint ${pid} --stop`];
     return await expectRefusals(trial, { pid, member: 'n1', commands }, application.cannotMove);
   }
-  await move(trial, pid, 'head');
-  await move(trial, pid, 'n2');
-  await saveAndResume(trial, pid, 'n1');
+  await move(trial, pid, 'n1', 'head');
+  await move(trial, pid, 'head', 'n2');
+  await saveAndResume(trial, pid, 'n2', 'n1');
 }
 
 export async function capture(trial: Trial): Promise<void> {
   const { application, run } = trial;
   const pid = await run.start(PLAIN_COMMAND);
   await run.computesOn('head');
-  if (application.cannotCapture === undefined) return await move(trial, pid, 'n1');
+  if (application.cannotCapture === undefined) return await move(trial, pid, 'head', 'n1');
   await expectRefusals(trial, { pid, member: 'head', commands: [`migrate ${pid} n1`] }, application.cannotCapture);
 }
 
-async function move({ lab, run }: Trial, pid: number, to: string): Promise<void> {
-  await request(lab, 'migrate', { pid, to });
-  await run.computesOn(to);
+async function move(trial: Trial, pid: number, from: string, to: string): Promise<void> {
+  await request(trial, from, 'migrate', { pid, to });
+  await trial.run.computesOn(to);
 }
 
-async function saveAndResume({ lab, run }: Trial, pid: number, to: string): Promise<void> {
-  const { id } = (await request(lab, 'checkpoint', { pid, stop: true })) as CheckpointReport;
+async function saveAndResume(trial: Trial, pid: number, from: string, to: string): Promise<void> {
+  const { lab, run } = trial;
+  const { id } = (await request(trial, from, 'checkpoint', { pid, stop: true })) as CheckpointReport;
   await run.endsWith(STATUS_SAVED);
   await run.start(`plumpos resume --on ${to} ${id}`);
   const hasResumed = async () =>
@@ -56,11 +56,15 @@ async function saveAndResume({ lab, run }: Trial, pid: number, to: string): Prom
   await run.computesOn(to);
 }
 
-async function request(lab: LabUnderTest, action: string, body: object): Promise<unknown> {
+/** A program that ends can make any stage of a request fail, so its processes on `host` decide, and not the message. */
+async function request({ lab, run }: Trial, host: string, action: string, body: object): Promise<unknown> {
   const answer = await lab.ask('head', `/v1/jobs/${action}`, { user: 'alice', body });
   if (answer.status === 200) return answer.body;
   const message = `${action} ${JSON.stringify(body)} failed: ${JSON.stringify(answer.body)}`;
-  throw HAS_ENDED.test(message) ? new EndedEarly(message) : new Error(message);
+  await run.computesOn(host).catch((error: unknown) => {
+    if (error instanceof EndedEarly) throw new EndedEarly(message);
+  });
+  throw new Error(message);
 }
 
 /** Expects each command to fail with the reasons that `plumpos ps --why` has given before. */
