@@ -37,6 +37,8 @@ const UNMEASURED = 100;
 const GRAIN = 10;
 /** Background demand counts in steps of half a CPU, so that a CPU that runs little but the agent is idle. */
 const BACKGROUND_GRAIN = 50;
+/** CPU-bound processes demand whole CPUs, which is exactly at a step. Three of them may be measured as 298. */
+const BACKGROUND_TOLERANCE = 1.02;
 /**
  * Background demand may not rise while jobs arrive or leave, because most of it is then short-lived dump and restore
  * work. After this long it counts like any other load.
@@ -231,7 +233,7 @@ export class JobMeters<T extends JobReading> {
 }
 
 function countedBackground(background: number): number {
-  return Math.floor(background / BACKGROUND_GRAIN) * BACKGROUND_GRAIN;
+  return Math.floor((background * BACKGROUND_TOLERANCE) / BACKGROUND_GRAIN) * BACKGROUND_GRAIN;
 }
 
 /** A job counts as at least what it has reserved or is expected to use, whatever it uses now. */

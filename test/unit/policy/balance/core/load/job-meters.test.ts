@@ -26,6 +26,15 @@ test('a job that waits for a crowded CPU has the same demand as one that runs', 
   );
 });
 
+test('three ordinary loops count as three, although each reading is slightly too low or too high', (t) => {
+  const meters = new JobMeters();
+  const works = [0, 2980, 6010, 8990].map((ms, second) => {
+    meters.update(1000 * second, [], whole(ms));
+    return meters.work(all);
+  });
+  t.deepEqual(works, [0, 300, 300, 300]);
+});
+
 test('without schedstat, the wait time of jobs still counts as demand', (t) => {
   const meters = new JobMeters();
   meters.update(0, [reading('a', 0, { 10: 0 })], whole(0, false));
