@@ -19,7 +19,7 @@ import { coreLayout, kindsOfCores } from './core/speed/calibration.ts';
 import { Recalibration, type RecalibrationDeps } from './core/speed/recalibration.ts';
 import { Throttling } from './core/speed/throttling.ts';
 import { CpuClocks } from './linux/cpu-clocks.ts';
-import { cpuTimes } from './linux/cpu-times.ts';
+import { cpuTimeReader } from './linux/cpu-times.ts';
 import { readCpus } from '../../system/linux/cpu-topology.ts';
 import { measureMachine } from './measure-machine.ts';
 
@@ -171,6 +171,7 @@ export function machineSpeed(
 ): Speed {
   const cpus = readCpus();
   const clocks = new CpuClocks(cpus);
+  const cpuTimes = cpuTimeReader(clock);
   return new Speed({
     file: path.join(stateDirectory, 'speed.json'),
     boot: bootId(),

@@ -7,7 +7,7 @@ import { CLOSED_KNOBS, type Knobs } from './core/knobs.ts';
 import { STANDARD_SPEED } from '../../common/model/cpu/speed.ts';
 import type { HomeOps } from '../../common/model/job/guest-ops.ts';
 import type { NodeView } from '../../common/model/member/member.ts';
-import { cpuTimes } from './linux/cpu-times.ts';
+import { cpuTimeReader } from './linux/cpu-times.ts';
 import { FileTraffic } from './linux/file-traffic.ts';
 import { memoryState } from '../../system/linux/memory-state.ts';
 import type { Guest } from '../../jobs/host/guest.ts';
@@ -44,6 +44,7 @@ export function startBalance(deps: StartBalanceDeps): MemberBalance {
   // The count is cached: it is needed dozens of times a second, and each system query reads the cgroup quotas.
   let [cpus, readings] = [os.availableParallelism(), 0];
   const traffic = new FileTraffic();
+  const cpuTimes = cpuTimeReader(clock);
   const balance = new MemberBalance({
     self: overlay.self.overlay,
     members,

@@ -15,7 +15,7 @@ import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { readGuests } from '#runtime/policy/balance/guest-readings.ts';
 import { MemberBalance } from '#runtime/policy/balance/member-balance.ts';
 import type { Guest } from '#runtime/jobs/host/guest.ts';
-import { cpuTimes } from '#runtime/policy/balance/linux/cpu-times.ts';
+import { cpuTimeReader } from '#runtime/policy/balance/linux/cpu-times.ts';
 import { GuestCgroup } from '#runtime/jobs/host/linux/guest-cgroup.ts';
 import { memoryState } from '#runtime/system/linux/memory-state.ts';
 import { memberEntry } from '../../helpers/network/member-room.ts';
@@ -69,6 +69,7 @@ function balanceOf(index: number, sockets: Sockets, directory: string): MemberBa
   const self = OVERLAYS[index] ?? '';
   const views = Array.from({ length: MEMBERS }, (_, other) => viewOf(other, index));
   const guests = [1, 2].map((job) => guestOf(`${self} ${job}`, self, directory, clock.now()));
+  const cpuTimes = cpuTimeReader(clock);
   const balance = new MemberBalance({
     self,
     members: () => views,

@@ -2,7 +2,7 @@
 import { OPEN_KNOBS } from '#runtime/policy/balance/core/knobs.ts';
 import { BALANCE } from '#runtime/policy/balance/core/settings.ts';
 import { readGuests } from '#runtime/policy/balance/guest-readings.ts';
-import { cpuTimes } from '#runtime/policy/balance/linux/cpu-times.ts';
+import { cpuTimeReader } from '#runtime/policy/balance/linux/cpu-times.ts';
 import { MemberBalance } from '#runtime/policy/balance/member-balance.ts';
 import type { Clock } from '#runtime/common/base/clock.ts';
 import type { Log } from '#runtime/common/base/log.ts';
@@ -13,7 +13,7 @@ import type { NodeView } from '#runtime/common/model/member/member.ts';
 export function loneBalance(self: NodeView, cpus: number, guests: () => readonly Guest[], clock: Clock, log: Log) {
   // A queued job normally starts after 30 s even without a slot. An emulated PC can take that long to list it twice.
   Object.assign(BALANCE, { stallMs: 3_600_000 });
-  const { waits } = cpuTimes();
+  const { waits } = cpuTimeReader(clock)();
   return new MemberBalance({
     self: self.overlay,
     members: () => [self],
