@@ -5,7 +5,8 @@ import type { AptSource } from '../../formats/apt-sources.ts';
 const MAX_ERROR_LINES = 3;
 /** The wording of gpgv, and of sqv, which apt 3 uses. apt prints it as a warning, before an error without the cause. */
 const MISSING_KEY = /NO_PUBKEY|Missing key|no keyring is specified/;
-const FORGED = /BADSIG|has been manipulated/;
+const FORGED = /BADSIG|has been manipulated|Hash Sum mismatch|has unexpected size/;
+const NO_SUITE = ' a Release file';
 const NOT_FOUND = /^ +(404 |File not found)/m;
 
 interface Output {
@@ -59,13 +60,24 @@ export function failedOptionalSources(
   lists: readonly string[],
 ): AptSource[] {
   if (FORGED.test(outputOf(error).stderr)) return [];
-  const lines = aptErrorLines(error).filter((line) => !line.startsWith('E: Some index files failed'));
+  const lines = sourceErrorLines(error);
   const isAbsent = (line: string, suite: string) =>
-    line.includes(suite) && (line.includes(' a Release file') || !lists.some((name) => name.includes(`_${suite}_`)));
+    line.includes(suite) && (line.includes(NO_SUITE) || !lists.some((name) => name.includes(`_${suite}_`)));
   const names = (line: string, { suites, optional }: AptSource) =>
     optional === true && suites.some((suite) => isAbsent(line, suite));
   const isHarmless = lines.every((line) => sources.some((source) => names(line, source)));
   return isHarmless ? sources.filter((source) => lines.some((line) => names(line, source))) : [];
+}
+
+/** Returns why `apt-get update` could not use suites that exist. It is normal for a private mirror to lack some. */
+export function unusableSuites(error: unknown): string[] {
+  return sourceErrorLines(error)
+    .filter((line) => !line.includes(NO_SUITE))
+    .map((line) => line.slice('E: '.length));
+}
+
+function sourceErrorLines(error: unknown): string[] {
+  return aptErrorLines(error).filter((line) => !line.startsWith('E: Some index files failed'));
 }
 
 function outputOf(error: unknown): Output {

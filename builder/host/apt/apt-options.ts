@@ -12,6 +12,6 @@ export interface AptRootOptions {
   readonly signal?: AbortSignal | undefined;
   /** Reports slow operations. */
   notice(text: string): void;
-  /** Refresh the package lists regardless of their age, and verify the hashes of cached packages. */
+  /** Refresh the package lists regardless of their age, and unpack cached packages again. */
   readonly fresh?: boolean;
 }

@@ -14,13 +14,13 @@ import {
   type SourceFile,
 } from '../../formats/print-uris.ts';
 import { SOURCES_FILE, writeAptConfiguration } from './apt-configuration.ts';
-import { aptError, aptErrorLines, failedOptionalSources, missingPackageError } from './apt-errors.ts';
+import { aptError, aptErrorLines, failedOptionalSources, missingPackageError, unusableSuites } from './apt-errors.ts';
 import type { AptRootOptions } from './apt-options.ts';
 import { run, toolEnvironment } from '../exec.ts';
 import { provideApt, updateFetchedApt } from './fetched-apt.ts';
 import { ReplacedPackageError } from './moving-archive.ts';
 import { slowSourceRemark, sourcesAt } from './snapshots.ts';
-import { verifyDeb } from './verify-deb.ts';
+import { verifyDownload } from './verify-download.ts';
 
 const MAX_LIST_AGE_MS = 24 * 3600 * 1000;
 
@@ -107,13 +107,13 @@ export class AptRoot {
   }
 
   /**
-   * Downloads the packages that are not in the cache yet. apt verifies their hashes.
+   * Downloads the packages of which the cache has no intact copy. apt verifies their hashes.
    * @returns the paths of all packages, in the order given.
    * @throws PlumpError PLUMP_FETCH, which is a ReplacedPackageError if the caller should resolve its packages again.
    */
   async fetch(wanted: readonly DebReference[]): Promise<string[]> {
     const missing: DebReference[] = [];
-    for (const deb of wanted) if (!(await this.#has(deb))) missing.push(deb);
+    for (const deb of wanted) if (!(await verifyDownload(this.#pathOf(deb), deb))) missing.push(deb);
     if (missing.length > 0) {
       const megabytes = missing.reduce((sum, deb) => sum + deb.size, 0) / 1e6;
       const remark = slowSourceRemark(this.#options.sources);
@@ -159,10 +159,6 @@ export class AptRoot {
 
   #pathOf(deb: DebReference): string {
     return path.join(this.#debs, `${deb.hash.slice(-12)}-${deb.file}`);
-  }
-
-  async #has(deb: DebReference): Promise<boolean> {
-    return await verifyDeb(this.#pathOf(deb), deb, this.fresh);
   }
 
   async #download(missing: readonly DebReference[]): Promise<void> {
@@ -251,6 +247,7 @@ export class AptRoot {
     } catch (error) {
       const failed = failedOptionalSources(error, sources, await readdir(path.join(this.#directory, 'lists')));
       if (failed.length === 0) throw error;
+      for (const cause of unusableSuites(error)) this.#options.notice(`going on without an optional suite (${cause})`);
       // After such an error, apt does not report a package list that is missing or forged.
       return await this.#update(sources.filter((source) => !failed.includes(source)));
     }

@@ -1,13 +1,13 @@
 // Downloads one Debian source package through the cache.
-import { existsSync } from 'node:fs';
 import { copyFile, link, mkdir, mkdtemp, readdir, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { touch } from '../../cache/touch.ts';
 import type { AptRoot } from '../../host/apt/apt-root.ts';
+import { verifyDownload } from '../../host/apt/verify-download.ts';
 import type { WantedSource } from '../../plan/wanted-sources.ts';
 
 /**
- * Links the files of a source package into a directory. They are downloaded into `store` unless it already has them.
+ * Links the files of a source package into a directory. They are downloaded into `store` unless it has intact copies.
  * @returns the reason if the archive lacks the package, in which case no file is linked.
  * @throws PlumpError PLUMP_FETCH if the archive is unreachable or sends the wrong content.
  */
@@ -20,7 +20,8 @@ export async function fetchSource(
   const files = await apt.sourceFiles(name, version);
   if (files.length === 0) return "not in the archive's index";
   await mkdir(store, { recursive: true });
-  if (!files.every(({ file }) => existsSync(path.join(store, file)))) {
+  const areIntact = await Promise.all(files.map((listed) => verifyDownload(path.join(store, listed.file), listed)));
+  if (areIntact.includes(false)) {
     const work = await mkdtemp(path.join(store, '.fetch-'));
     try {
       const failures = await apt.downloadSource(name, version, work);

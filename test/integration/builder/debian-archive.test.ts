@@ -169,3 +169,30 @@ test.serial('a forged security index is refused, and an unreadable one does not 
     t.regex(notices.splice(0).join(), /could not be refreshed/);
   }
 });
+
+test.serial('an optional suite is refused if its list is changed, and named if it has an unknown key', async (t) => {
+  const { standIn, publish, openApt, notices } = await openArchive(t);
+  const mirror = standIn.mirrorAt(daysAgo(-1));
+  await publish('1');
+  await publish('1+fix', { archive: 'debian-security', suite: 'trixie-security' });
+  standIn.tamper = (file, bytes) => (/security.*Packages$/.test(file) ? withChangedByte(bytes, 'Maintainer: ') : bytes);
+  await t.throwsAsync(openApt(mirror), { code: 'PLUMP_FETCH', message: /Hash Sum mismatch/ });
+  t.notRegex(notices.join(), /optional suite/);
+
+  const foreign = await openArchive(t);
+  await foreign.publish('1');
+  await foreign.publish('1+fix', { archive: 'debian-security', suite: 'trixie-security', signer: await newKey() });
+  const apt = await foreign.openApt(foreign.standIn.mirrorAt(daysAgo(-1)));
+  t.false(await apt.hasSecurityUpdates());
+  t.regex(foreign.notices.join(), /without an optional suite .*trixie-security.* is not signed/);
+});
+
+test.serial('a cached package that has changed on the disk is fetched again', async (t) => {
+  const { standIn, publish, openApt, fetchTool } = await openArchive(t);
+  await publish('1');
+  const apt = await openApt(standIn.mirrorAt(daysAgo(0)));
+  const file = await fetchTool(apt);
+  const intact = readFileSync(file);
+  writeFileSync(file, withChangedByte(intact, 'debian-binary   '));
+  t.deepEqual(readFileSync(await fetchTool(apt)), intact);
+});

@@ -2,7 +2,7 @@
 
 import { hash } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -69,18 +69,19 @@ async function fetched(t: ExecutionContext, archive: Archive) {
   t.teardown(() => rmSync(cache, { recursive: true }));
   const source = { uri: archive.address, suites: ['here'], components: ['main'], fields: { Trusted: 'yes' } };
   const apt = await AptRoot.open({ cache, sources: [source], kind: 'deb-src', notice: () => {} });
-  return async (name: string, version = '1') => {
-    const directory = path.join(cache, 'out');
-    mkdirSync(directory, { recursive: true });
-    const failure = await fetchSource(apt, { name, version, of: [] }, path.join(cache, 'sources'), directory);
+  const store = path.join(cache, 'sources');
+  const fetch = async (name: string, version = '1') => {
+    const directory = mkdtempSync(path.join(cache, 'out'));
+    const failure = await fetchSource(apt, { name, version, of: [] }, store, directory);
     const files = readdirSync(directory).filter((file) => file.startsWith(name));
     return failure ?? Object.fromEntries(files.map((file) => [file, readFileSync(path.join(directory, file), 'utf8')]));
   };
+  return { fetch, store };
 }
 
 test('a source with a missing file is reported with the reason, does not block others and can be retried', async (t) => {
   const archive = await Archive.open(t);
-  const fetch = await fetched(t, archive);
+  const { fetch } = await fetched(t, archive);
   for (const files of Object.values(LISTED))
     for (const [file, text] of Object.entries(files)) if (text !== 'lost') archive.pool.set(file, text);
   t.is(await fetch('holed'), 'holed_1.orig.tar.xz: 404 Not Found');
@@ -92,9 +93,18 @@ test('a source with a missing file is reported with the reason, does not block o
 
 test('an archive that sends corrupt files or is unreachable is an error', async (t) => {
   const archive = await Archive.open(t);
-  const fetch = await fetched(t, archive);
+  const { fetch } = await fetched(t, archive);
   for (const file of Object.keys(LISTED.whole)) archive.pool.set(file, 'forged');
   await t.throwsAsync(fetch('whole'), { code: 'PLUMP_FETCH', message: /whole_1/ });
   archive.close();
   await t.throwsAsync(fetch('whole'), { code: 'PLUMP_FETCH', message: /whole_1/ });
+});
+
+test('a stored file that has changed on the disk is fetched again', async (t) => {
+  const archive = await Archive.open(t);
+  const { fetch, store } = await fetched(t, archive);
+  for (const [file, text] of Object.entries(LISTED.whole)) archive.pool.set(file, text);
+  await fetch('whole');
+  writeFileSync(path.join(store, 'whole_1.orig.tar.xz'), 'UPSTREAM');
+  t.deepEqual(await fetch('whole'), LISTED.whole);
 });
