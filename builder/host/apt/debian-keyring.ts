@@ -10,11 +10,13 @@ const OWN_KEYS = path.join(import.meta.dirname, 'debian-archive-keys.asc');
 
 /**
  * Returns the value of a source's Signed-By field: the path of the machine's keyring if that is recent, because Debian
- * updates it, and otherwise the keys of this repository. Those are inline, because apt splits a path at its spaces.
+ * updates it, and otherwise the keys of this repository. apt splits a path at its spaces and commas, so
+ * the keys are inline if theirs has any. That needs apt 2.4.
  */
-export function debianKeys(root = '/'): string {
+export function debianKeys(root = '/', ownKeys = OWN_KEYS): string {
   const keyring = KEYRINGS.map((file) => path.join(root, file)).find((file) => existsSync(file));
   if (keyring !== undefined && RECENT_KEY.test(readFileSync(keyring, 'latin1'))) return keyring;
-  const lines = readFileSync(OWN_KEYS, 'utf8').trim().split(/\r?\n/);
+  if (!/[\s,]/.test(ownKeys)) return ownKeys;
+  const lines = readFileSync(ownKeys, 'utf8').trim().split(/\r?\n/);
   return lines.map((line) => `\n ${line || '.'}`).join('');
 }

@@ -1,6 +1,7 @@
 // Tests how the Debian archive is chosen from the environment and the host's apt sources.
 import { writeFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
+import { debianKeys } from '#builder/host/apt/debian-keyring.ts';
 import { debianSources, environmentSources } from '#builder/host/apt/debian-sources.ts';
 import { folderWith } from '../../../../helpers/common/folder-with.ts';
 
@@ -76,9 +77,16 @@ test("the repository's keys stand in for a keyring that is missing or too old", 
     if (userId !== undefined) writeFileSync(`${root}/${keyring}`, userId);
     return debianSources({ suite: 'trixie' }, root)[0]?.fields['Signed-By'] ?? '';
   };
-  t.regex(keysWith(undefined), /^\n -----BEGIN PGP PUBLIC KEY BLOCK-----\n \.\n/);
+  t.regex(keysWith(undefined), /debian-archive-keys\.asc$|BEGIN PGP PUBLIC KEY BLOCK/);
   t.is(keysWith('Signing Key (11/bullseye)'), keysWith(undefined));
   t.true(keysWith('Signing Key (12/bookworm)').endsWith(keyring));
+});
+
+test('keys are named by their path, as every apt accepts, unless apt would split that path', (t) => {
+  const root = folderWith(t, ['keys.asc', 'my clone/keys.asc']);
+  writeFileSync(`${root}/my clone/keys.asc`, '-----BEGIN PGP PUBLIC KEY BLOCK-----\n\nkey\n');
+  t.is(debianKeys(root, `${root}/keys.asc`), `${root}/keys.asc`);
+  t.is(debianKeys(root, `${root}/my clone/keys.asc`), '\n -----BEGIN PGP PUBLIC KEY BLOCK-----\n .\n key');
 });
 
 test('a snapshot has its security archive beside it, and may be expired only if its date is past', (t) => {
