@@ -8,11 +8,14 @@ export interface WantedSource {
   readonly of: readonly string[];
 }
 
+/** These packages of non-free-firmware have no source code, only the same binary files. The first takes over 300 MB. */
+const BINARY_ONLY = new Set(['firmware-nonfree', 'amd64-microcode', 'intel-microcode']);
+
 /** Returns the sorted source packages of an image, including those named in Built-Using fields. */
 export function wantedSources(packages: readonly ManifestPackage[]): WantedSource[] {
   const found = new Map<string, string[]>();
   for (const binary of packages) {
-    if (binary.kind !== 'debian') continue;
+    if (binary.kind !== 'debian' || BINARY_ONLY.has(binary.source)) continue;
     for (const source of [`${binary.source} ${binary.sourceVersion}`, ...(binary.builtUsing ?? [])])
       found.set(source, [...(found.get(source) ?? []), binary.name]);
   }
