@@ -4,6 +4,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import path from 'node:path';
 import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
 import { hashFile } from '../cache/hash-files.ts';
+import { listedChecksum } from '#runtime/common/model/image/checksum-list.ts';
 import { type IsoImage, openIso } from '#runtime/common/model/image/iso.ts';
 import {
   CONTENTS_FILE,
@@ -100,8 +101,7 @@ function checksumBeside(iso: string): { readonly file: string; readonly sha256: 
   const names = Object.values(OUTPUTS).find((output) => output.iso === path.basename(iso));
   const file = path.join(path.dirname(iso), names?.checksums ?? '');
   if (names === undefined || !existsSync(file)) return undefined;
-  const lines = readFileSync(file, 'latin1').split(/\r?\n/);
-  const sha256 = lines.find((line) => line.slice(66) === names.iso)?.slice(0, 64);
+  const sha256 = listedChecksum(readFileSync(file, 'latin1'), names.iso);
   return sha256 === undefined ? undefined : { file, sha256 };
 }
 

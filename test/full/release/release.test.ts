@@ -1,5 +1,5 @@
 // Goes from the files of a release to jobs on nodes, by stick and by network, on a head that has no clone.
-import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { execa } from 'execa';
 import { Workplace } from '../../helpers/builder/workplace.ts';
@@ -60,6 +60,10 @@ test.serial('the package joins only a cluster that the user names or asks for', 
   await place.run('key', 'write', released('plumpos.iso'), 'stick.iso');
   writeFileSync(place.path('damaged.iso'), readFileSync(released('plumpos.iso')).fill(0, 30e6, 31e6));
   t.regex((await place.run('key', 'write', 'damaged.iso', 'copy.iso')).stderr, /damaged\.iso is damaged: /);
+  mkdirSync(place.path('no-mbr'));
+  copyFileSync(released('SHA256SUMS'), place.path('no-mbr/SHA256SUMS'));
+  writeFileSync(place.path('no-mbr/plumpos.iso'), readFileSync(released('plumpos.iso')).fill(0, 0, 512));
+  t.regex((await place.run('key', 'write', 'no-mbr/plumpos.iso', 'copy.iso')).stderr, /does not match .*SHA256SUMS/);
   const nodes = ['--iso', place.path('stick.iso'), '--medium', 'usb', '--firmware', 'secureboot', '--memory', '512'];
   await lab.ok('up', '0', '--head', '--no-join', '--memory', 'head=1280', '--mtu', '1500', ...nodes);
   for (const name of ['plumpos.deb', 'plumpos.iso', 'pxe.tar'])
