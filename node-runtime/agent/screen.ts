@@ -80,8 +80,8 @@ function problemLines({ checks, hasSecret }: Status, code: string | undefined): 
   const key = hasSecret
     ? []
     : [
-        "  No cluster secret. Press j and type the join code ('./plumpos key show' on",
-        '  the PC that made this image prints it), or boot with plumpos.join=CODE.',
+        "  No cluster secret. Press j and type the join code ('sudo plumpos key show'",
+        '  prints it on a member of the cluster), or boot with plumpos.join=CODE.',
       ];
   const admit = code === undefined ? [] : [`  To let this PC join, run on a head:   sudo plumpos admit ${code}`, ''];
   return [...admit, ...key, ...problems.flatMap((check) => wrap(`  ! ${check.text}`))];
