@@ -1,4 +1,4 @@
-// Lets a user's own processes at home reach the addresses of her jobs. See "Users at home" in docs/internals/network.md.
+// Lets a user's own processes at home reach the addresses of her jobs. See "Network" in docs/reference/jobs.md.
 import { existsSync, openSync, closeSync, writeFileSync } from 'node:fs';
 import { messageOf, PlumpError } from '../../../common/base/errors.ts';
 import type { Log } from '../../../common/base/log.ts';

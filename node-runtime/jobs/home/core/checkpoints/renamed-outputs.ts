@@ -7,7 +7,10 @@ import type { JobSpec } from '../../../../common/model/job/job-spec.ts';
 import type { FileContents, FileState, UserFiles } from '../user-files.ts';
 import type { Checkpoint, SavedFile } from './checkpoint-store.ts';
 
-/** The job stands still while these outputs are read, so they share this amount. docs/reference/limits.md states it. */
+/**
+ * The job stands still while these outputs are read, so they share this amount.
+ * docs/reference/checkpoint-limits.md states it.
+ */
 const MAX_READ_BYTES = 2 ** 30;
 
 /** A file that begins with the saved contents: the renamed one, or an earlier resume's copy under the saved name. */

@@ -4,7 +4,10 @@ import { NAME_CACHE } from '../../../../common/guesses/file-names.ts';
 import type { FileState, UserFiles } from '../user-files.ts';
 import type { SavedFile } from './checkpoint-store.ts';
 
-/** The job stands still while its inputs are read, so they share this amount. docs/reference/limits.md states it. */
+/**
+ * The job stands still while its inputs are read, so they share this amount.
+ * docs/reference/checkpoint-limits.md states it.
+ */
 const MAX_READ_BYTES = 16 * 2 ** 20;
 /** One sample from each end of a file. */
 const MIN_LIMIT = 2 * 2 ** 16;
