@@ -110,6 +110,17 @@ test.serial('srun is found without any PATH, starts 512 tasks, and is not hidden
   await t.throwsAsync(submit('#!/bin/sh\nPATH=/usr/bin\nsrun true'), { message: /line 2 of the script replaces PATH/ });
 });
 
+test.serial('a slow reader gets all output of a step, and a process left behind cannot hold the step', async (t) => {
+  // 1031 is F_SETPIPE_SZ, so each task ends with all of its output still in the pipe.
+  const id = await submit(`#!/bin/bash
+#SBATCH -O -n 2
+slowly() { perl -e 'while ($n = sysread STDIN, $_, 65536) { $sum += $n; select undef, undef, undef, .15 } print "$sum\\n"'; }
+srun perl -e 'fcntl STDOUT, 1031, 1 << 20 or die; print "x" x 99, "\\n" for 1 .. 8000' | slowly
+srun sh -c 'yes & sleep 0.1' 2>&1 >/dev/null | grep -c 'has left a process behind'`);
+  await sh.until(resultOf(id), 'COMPLETED|0:0');
+  t.is(await sh('cat log'), '1600000\n2');
+});
+
 test.serial('--begin delays a job, and an unknown name in --exclude gets a notice', async (t) => {
   const late = await sh(`sbatch --parsable -b now+1day --wrap true`);
   t.is(await sh(`squeue --start -h -o '%i %r'; scancel ${late}`), `${late} BeginTime`);

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "native/clock.h"
@@ -17,6 +18,8 @@
 enum { BUFFER_BYTES = 65536 };
 /* A process that a task has left behind, such as tee, may still print for this long. */
 enum { LINGER_MS = 1000 };
+/* The time that a slow reader takes for this much of such output does not count. */
+enum { LINGER_BYTES = 1 << 20 };
 
 struct output {
 	int from, to, rank, is_inside_line;
@@ -118,8 +121,8 @@ static void end_output(struct output *output)
 	close_end(&output->from);
 }
 
-/* Returns whether it has read anything. The buffer is never left full. */
-static int read_output(struct output *output)
+/* Returns the number of bytes that it has read. The buffer is never left full. */
+static ssize_t read_output(struct output *output)
 {
 	ssize_t count = read_some(output->from, output->bytes + output->length, BUFFER_BYTES - output->length);
 	if (count == 0 || (count < 0 && errno != EAGAIN))
@@ -132,7 +135,7 @@ static int read_output(struct output *output)
 		pass_on(output, output->length);
 	else if (newline != NULL)
 		pass_on(output, (size_t)(newline - output->bytes) + 1);
-	return 1;
+	return count;
 }
 
 void relay_poll(struct pollfd *fds)
@@ -187,6 +190,24 @@ void relay_serve(const struct pollfd *fds)
 		read_input();
 }
 
+/* Passes on all that is in the pipe, whatever the time, and what follows until the deadline. Returns the new one. */
+static long long drain(struct output *output, long long deadline)
+{
+	int in_pipe = 0;
+	ioctl(output->from, FIONREAD, &in_pipe);
+	for (long long untimed = (long long)in_pipe + LINGER_BYTES; output->from >= 0;) {
+		poll(&(struct pollfd){ .fd = output->from, .events = POLLIN }, 1, (int)time_until(deadline));
+		long long start = monotonic_ms();
+		ssize_t count = read_output(output);
+		if (count > 0 && untimed > 0)
+			deadline += monotonic_ms() - start;
+		else if (time_until(deadline) == 0)
+			break;
+		untimed -= count;
+	}
+	return deadline;
+}
+
 int relay_finish(void)
 {
 	for (int i = 0; i < given->tasks; i++)
@@ -194,11 +215,7 @@ int relay_finish(void)
 	long long deadline = monotonic_ms() + LINGER_MS;
 	for (int i = 0, reported = -1; i < 2 * given->tasks; i++) {
 		struct output *output = &outputs[i];
-		/* Two reads take all that a full pipe holds, however long the writes before them have taken. */
-		for (int reads = 0; output->from >= 0 && (reads < 2 || time_until(deadline) > 0); reads++) {
-			poll(&(struct pollfd){ .fd = output->from, .events = POLLIN }, 1, (int)time_until(deadline));
-			read_output(output);
-		}
+		deadline = drain(output, deadline);
 		if (output->from < 0)
 			continue;
 		end_output(output);
