@@ -191,7 +191,9 @@ static void take_option(struct options *options, int code, const char *name, con
 void options_parse(struct options *options, int argc, char **argv)
 {
 	const struct option *table = long_options();
+	const char *exported = getenv("SRUN_EXPORT_ENV");
 	*options = (struct options){ .open_mode = getenv("SLURM_OPEN_MODE"),
+		                     .exported = exported == NULL ? getenv("SLURM_EXPORT_ENV") : exported,
 		                     .mpi = getenv("SLURM_MPI_TYPE"),
 		                     .overlaps = count_in_variable("SLURM_OVERLAP"),
 		                     .overcommits = count_in_variable("SLURM_OVERCOMMIT"),

@@ -18,33 +18,59 @@ void set_number(const char *name, long value)
 	setenv(name, text, 1);
 }
 
-/* Whether a list with commas has this item. */
-static int is_listed(const char *list, const char *item, size_t length)
+/* Ends the item at its comma, and returns the next one or NULL. A comma inside quotes belongs to the item. */
+static char *cut_item(char *item)
 {
-	for (const char *at = list; at != NULL; at = strchr(at, ',')) {
-		at += *at == ',';
-		if (strncmp(at, item, length) == 0 && (at[length] == ',' || at[length] == 0))
-			return 1;
+	char quote = 0;
+	for (char *at = item; *at != 0; at++) {
+		if (quote == 0 && *at == ',')
+			return cut_at(at, ',');
+		if (quote == 0 && (*at == '"' || *at == '\''))
+			quote = *at;
+		else if (*at == quote)
+			quote = 0;
 	}
-	return 0;
+	return NULL;
+}
+
+/* As in Slurm, the quotes around a whole item are removed, and those around a value are not. */
+static char *unquoted(char *item)
+{
+	size_t length = strlen(item);
+	if (length < 2 || (*item != '"' && *item != '\'') || item[length - 1] != *item)
+		return item;
+	item[length - 1] = 0;
+	return item + 1;
+}
+
+static int is_exported(char *const *items, const char *variable)
+{
+	size_t length = strcspn(variable, "=");
+	for (; *items != NULL; items++)
+		if (strcasecmp(*items, "ALL") == 0 || (strncmp(*items, variable, length) == 0 && (*items)[length] == 0))
+			return 1;
+	return strncmp(variable, "SLURM", 5) == 0 || strncmp(variable, "PLUMPOS_", 8) == 0;
 }
 
 static void export_variables(const char *list)
 {
-	char **kept = environ;
-	int keeps_all = is_listed(list, "ALL", 3) || is_listed(list, "all", 3);
+	size_t size = strlen(list) + 1;
+	char *copy = memcpy(allocate(1, size), list, size);
+	char **items = allocate((int)size + 1, sizeof *items), **end = items, **kept = environ;
+	for (char *item = copy, *next; item != NULL; item = next) {
+		next = cut_item(item);
+		*end++ = unquoted(item);
+	}
 	for (char **entry = environ; *entry != NULL; entry++)
-		if (keeps_all || strncmp(*entry, "SLURM", 5) == 0 || strncmp(*entry, "PLUMPOS_", 8) == 0 ||
-		    is_listed(list, *entry, strcspn(*entry, "=")))
+		if (is_exported(items, *entry))
 			*kept++ = *entry;
 	*kept = NULL;
-	char *copy = memcpy(allocate(1, strlen(list) + 1), list, strlen(list) + 1);
-	for (char *item = copy, *next; item != NULL; item = next) {
-		next = cut_at(item, ',');
-		const char *value = cut_at(item, '=');
+	for (char **item = items; item < end; item++) {
+		const char *value = cut_at(*item, '=');
 		if (value != NULL)
-			setenv(item, value, 1);
+			setenv(*item, value, 1);
 	}
+	free(items);
 	free(copy);
 }
 
