@@ -18,7 +18,7 @@ export function runOptionsFor(needs: JobNeeds, options: SbatchOptions, members: 
   const not = excluded.flatMap((name) => nodesCalled(members, name));
   // A member that is off may return, so the job waits for it.
   const allowed = (only ?? members).filter((member) => member.state !== 'incompatible' && !not.includes(member));
-  if (!allowed.some((member) => fits(needs, member))) throw tooLarge(needs, allowed);
+  if (!allowed.some((member) => fits(needs, member))) throw tooLarge(needs, options, allowed);
   return [
     `--cores=${options.exclusive === undefined ? needs.cpus : 'all'}`,
     ...(needs.memoryMB === undefined ? [] : [`--mem=${needs.memoryMB}M`]),
@@ -70,7 +70,8 @@ function sizeText(cpus: number, memoryMB: number | undefined): string {
   return `${cpus} ${cpus === 1 ? 'CPU' : 'CPUs'}${memoryMB === undefined ? '' : ` and ${memoryMB} MB for jobs`}`;
 }
 
-function tooLarge({ tasks, cpus, memoryMB }: JobNeeds, allowed: readonly NodeView[]): Error {
+function tooLarge(needs: JobNeeds, { mincpus }: SbatchOptions, allowed: readonly NodeView[]): Error {
+  const { tasks, cpusPerTask, cpus, memoryMB } = needs;
   const problem = `Requested node configuration is not available: a job runs on one PC, and none that it may use has ${sizeText(cpus, memoryMB)}`;
   const fitting = (member: NodeView) => Math.min(cpus, member.cpus);
   const [largest] = allowed.toSorted((a, b) => fitting(b) - fitting(a) || b.memoryMB - a.memoryMB);
@@ -79,7 +80,10 @@ function tooLarge({ tasks, cpus, memoryMB }: JobNeeds, allowed: readonly NodeVie
   const fewerTasks = Math.min(tasks, largest.cpus);
   const smaller = [
     ...(fewerTasks < tasks ? [`--ntasks=${fewerTasks}`] : []),
-    ...(cpus > largest.cpus ? [`--cpus-per-task=${Math.floor(largest.cpus / fewerTasks)}`] : []),
+    ...(cpus > largest.cpus && tasks * cpusPerTask > largest.cpus
+      ? [`--cpus-per-task=${Math.floor(largest.cpus / fewerTasks)}`]
+      : []),
+    ...(Number(mincpus) > largest.cpus ? [`--mincpus=${largest.cpus}`] : []),
     // The system of a real PC needs more than the fixed reserve.
     ...((memoryMB ?? 0) > maxMB ? [`--mem=${Math.floor(Math.min(0.9 * maxMB, largest.freeMB ?? maxMB))}M`] : []),
   ];

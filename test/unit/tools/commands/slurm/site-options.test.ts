@@ -81,11 +81,16 @@ test('a list of hosts keeps leading zeros, and has a limit', (t) => {
 });
 
 test('a job that is too large is told the largest PC and the options with which it fits', (t) => {
-  const options = { ntasks: '2', 'cpus-per-task': '8', mem: '64G' };
-  const { message } = t.throws(() => runOptionsFor(readNeeds(options), options, MEMBERS));
-  const [, advice] = /The largest is n1, with 4 CPUs.*in the file: (.*)/.exec(message);
-  const smaller = { ...options, ...getopt(SBATCH_OPTIONS, advice.split(' ')).given };
-  t.is(runOptionsFor(readNeeds(smaller), smaller, MEMBERS)[0], '--cores=4');
+  for (const options of [
+    { ntasks: '2', 'cpus-per-task': '8', mem: '64G' },
+    { mincpus: '8' },
+    { ntasks: '8', mincpus: '8' },
+  ]) {
+    const { message } = t.throws(() => runOptionsFor(readNeeds(options), options, MEMBERS));
+    const [, advice] = /The largest is n1, with 4 CPUs.*in the file: (.*)/.exec(message);
+    const smaller = { ...options, ...getopt(SBATCH_OPTIONS, advice.split(' ')).given };
+    t.is(runOptionsFor(readNeeds(smaller), smaller, MEMBERS)[0], '--cores=4');
+  }
 });
 
 test('a job that submits starts at home only if it fits there and nothing excludes home', (t) => {
