@@ -42,7 +42,9 @@ export const C_CONSTANTS = {
   /** The variables of a Slurm job with the directory of Slurm's commands, and with its own private directory. */
   SLURM_BIN_VARIABLE: 'PLUMPOS_SLURM_BIN',
   SLURM_DIRECTORY_VARIABLE: 'PLUMPOS_SLURM_JOB',
-  /** The size of one record in that directory's file `steps`. */
+  /** This variable is 1 in a Slurm job whose file alone has decided its number of CPUs. */
+  SLURM_OWN_SIZE_VARIABLE: 'PLUMPOS_SLURM_OWN_SIZE',
+  /** The size of one record in the private directory's file `steps`. */
   SLURM_STEP_BYTES: 128,
   /** The tasks of one step: Slurm's default MaxTasksPerNode. */
   SLURM_MAX_TASKS: 512,

@@ -121,6 +121,15 @@ srun sh -c 'yes & sleep 0.1' 2>&1 >/dev/null | grep -c 'has left a process behin
   t.is(await sh('cat log'), '1600000\n2');
 });
 
+test.serial('a job that was made smaller than its steps fails, and runs with the advice in its log', async (t) => {
+  const script = '#!/bin/bash\n#SBATCH -n 8\nfor i in 1 2; do srun -n 4 touch part.$i & done; wait';
+  await sh.until(resultOf(await submit(script, '--ntasks=1')), 'FAILED|1:0');
+  t.regex(await sh('tail -n 1 log'), /counts as FAILED.*needs 4 CPUs, and the job has 1.*add --overcommit to sbatch/);
+  await sh.until(resultOf(await submit(script, '--ntasks=1 --overcommit')), 'COMPLETED|0:0');
+  t.is(await sh('echo part.*'), 'part.1 part.2');
+  await sh.until(resultOf(await submit(script.replace('-n 8', '--exclusive'))), 'FAILED|1:0');
+});
+
 test.serial('--begin delays a job, and an unknown name in --exclude gets a notice', async (t) => {
   const late = await sh(`sbatch --parsable -b now+1day --wrap true`);
   t.is(await sh(`squeue --start -h -o '%i %r'; scancel ${late}`), `${late} BeginTime`);

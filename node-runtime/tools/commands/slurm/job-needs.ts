@@ -15,6 +15,7 @@ export interface JobNeeds {
 }
 
 const DEFAULT_WARNING_SECONDS = 60;
+const SIZE_OPTIONS = 'nodes ntasks ntasks-per-node tasks-per-node cpus-per-task tres-per-task mincpus'.split(' ');
 
 /** @throws PlumpError PLUMP_USAGE for an invalid value, several nodes or a GPU */
 export function readNeeds(options: SbatchOptions): JobNeeds {
@@ -33,6 +34,11 @@ export function readNeeds(options: SbatchOptions): JobNeeds {
     minutes: options.time === undefined ? undefined : minutesOf(options.time),
     warning: options.signal === undefined ? undefined : warningOf(options.signal),
   };
+}
+
+/** Whether the job has the CPUs that its file asks for, and so as many as it would have at any other site. */
+export function hasOwnSize(options: SbatchOptions, commandLine: SbatchOptions): boolean {
+  return options.exclusive === undefined && !SIZE_OPTIONS.some((name) => name in commandLine);
 }
 
 function refuseUnsupported(options: SbatchOptions): void {

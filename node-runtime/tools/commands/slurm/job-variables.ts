@@ -16,7 +16,7 @@ const ALWAYS_EXPORTED = /^(?:SLURM_|PLUMPOS_(?!FUNCTION_))/;
 
 /** What a job and its step have been given must not size the steps of a job that they submit. */
 const OF_OUTER_JOB =
-  /^(?:SLURM_(?:STEP|NTASKS|NPROCS$|CPUS_PER_TASK$|MEM_PER_|OVERCOMMIT$|OPEN_MODE$|RESTART_COUNT$|JOB_DEPENDENCY$|TMPDIR$)|PMIX?_|OMPI_MCA_\w+_backing_directory$)/;
+  /^(?:SLURM_(?:STEP|NTASKS|NPROCS$|CPUS_PER_TASK$|MEM_PER_|OVERCOMMIT$|OPEN_MODE$|RESTART_COUNT$|JOB_DEPENDENCY$|TMPDIR$)|PLUMPOS_SLURM_OWN_SIZE$|PMIX?_|OMPI_MCA_\w+_backing_directory$)/;
 /** What a shell searches if it gets no PATH. */
 const SHELL_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 const SLURM_DIRECTORY = `${PROGRAM_TREE}/slurm`;

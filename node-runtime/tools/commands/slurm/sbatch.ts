@@ -8,6 +8,7 @@ import { EXIT, messageOf } from '../../../common/base/errors.ts';
 import { pollUntil } from '../../../common/base/poll-until.ts';
 import type { Io } from '../../../common/cli/verb.ts';
 import { lineThatHidesSlurm, submitsJobs } from '../../../common/guesses/submitting-script.ts';
+import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 import type { NodeView } from '../../../common/model/member/member.ts';
 import { agentClient } from '../../client/agent-client.ts';
 import { retryWhileAgentRestarts } from '../../client/agent-restarts.ts';
@@ -21,7 +22,7 @@ import { type Arguments, usage } from './getopt.ts';
 import { homeName } from './home-name.ts';
 import { noteRefusal } from './job-directory.ts';
 import { runOptionsFor, unknownExclusions, usableHome } from './job-members.ts';
-import { readNeeds } from './job-needs.ts';
+import { hasOwnSize, readNeeds } from './job-needs.ts';
 import { exportedVariables, submissionVariables } from './job-variables.ts';
 import { mergeOptions, SBATCH_OPTIONS, type SbatchOptions, unreadDirectives } from './sbatch-options.ts';
 import { defineSlurmCommand } from './slurm-command.ts';
@@ -86,7 +87,10 @@ async function readJob({ given, words: [name, ...args] }: Arguments<typeof SBATC
     cancelsIfBlocked: isChosen(options, 'kill-on-invalid-dep', 'yes', 'no'),
     cwd: path.resolve(io.cwd, options.chdir ?? ''),
     umask: own.umask,
-    env: exportedVariables(own.env, options.export),
+    env: {
+      ...exportedVariables(own.env, options.export),
+      ...(hasOwnSize(options, given) && { [C_CONSTANTS.SLURM_OWN_SIZE_VARIABLE]: '1' }),
+    },
   };
 }
 

@@ -68,6 +68,18 @@ static _Noreturn void become_job(const struct options *options, int argc, char *
 	fail("%s: %s", plumpos, strerror(errno));
 }
 
+/* Slurm also fails a step that exceeds what its own file asks for. Any other job may just be smaller here. */
+static _Noreturn void reject_size(long long wanted, int total)
+{
+	static const char PROBLEM[] = "More processors requested than permitted";
+	const char *job = getenv("SLURM_JOB_ID");
+	if (count_in_variable(SLURM_OWN_SIZE_VARIABLE))
+		fail("Unable to create step for job %s: %s", job, PROBLEM);
+	refuse("Unable to create step for job %s: %s: the step needs %lld CPUs, and the job has %d; lower the -n or -c "
+	       "of srun, or add --overcommit to sbatch or srun, so that the tasks share the CPUs",
+	       job, PROBLEM, wanted, total);
+}
+
 /* Completes the options from the job's variables. Returns the number of CPUs that the step holds. */
 static int size_step(struct options *options, int total)
 {
@@ -80,9 +92,10 @@ static int size_step(struct options *options, int total)
 	if (options->cpus_per_task == 0)
 		options->cpus_per_task = count_in_variable("SLURM_CPUS_PER_TASK");
 	long long wanted = (long long)options->tasks * (options->cpus_per_task == 0 ? 1 : options->cpus_per_task);
-	if (options->tasks > SLURM_MAX_TASKS || (wanted > total && !options->overcommits))
-		fail("Unable to create step for job %s: More processors requested than permitted",
-		     getenv("SLURM_JOB_ID"));
+	if (options->tasks > SLURM_MAX_TASKS)
+		refuse("--ntasks=%d is refused: a step has at most %d tasks", options->tasks, SLURM_MAX_TASKS);
+	if (wanted > total && !options->overcommits)
+		reject_size(wanted, total);
 	int is_exact = options->is_exact || options->is_exclusive || options->cpus_per_task > 0;
 	return is_exact && wanted < total ? (int)wanted : total;
 }
