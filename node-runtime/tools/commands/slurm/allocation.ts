@@ -8,6 +8,7 @@ import { checkIsText, type Variables } from '../sweeps/surroundings.ts';
 import { getopt } from './getopt.ts';
 import { homeName } from './home-name.ts';
 import { expandHostList } from './host-list.ts';
+import { noteRefusal } from './job-directory.ts';
 import { runOptionsFor, unknownExclusions } from './job-members.ts';
 import { readNeeds } from './job-needs.ts';
 import { exportedVariables, startVariables, submissionVariables } from './job-variables.ts';
@@ -21,6 +22,7 @@ export async function runAllocation(args: readonly string[]): Promise<number> {
     const { command, env } = await prepare(args);
     process.execve?.(PLUMPOS, ['plumpos', 'run', ...command], env);
   } catch (error) {
+    noteRefusal('srun', error);
     process.stderr.write(`${errorLine('srun', error)}\n`);
   }
   return EXIT.failed;
@@ -30,7 +32,7 @@ async function prepare(args: readonly string[]): Promise<{ command: string[]; en
   checkIsText(args);
   const { given, words } = getopt(SBATCH_OPTIONS, args, true);
   const needs = readNeeds(given);
-  if (isInsideJob()) await reachStore('srun');
+  if (isInsideJob()) await reachStore();
   const agent = agentClient();
   const members = await retryWhileAgentRestarts(() => agent.nodes());
   // `plumpos run` refuses the name of a member that it does not know.

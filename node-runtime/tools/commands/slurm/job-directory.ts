@@ -5,6 +5,7 @@ import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 import { PATHS } from '../../../common/model/paths.ts';
 import { readText } from '../../../system/linux/files/read-text.ts';
 import { readStat } from '../../../system/linux/process/process-state.ts';
+import { errorText } from './slurm-command.ts';
 import type { Task } from './tasks.ts';
 
 const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
@@ -55,9 +56,9 @@ export function signalSteps(directory: string, signal: number): void {
 }
 
 /** Keeps the Slurm job around this process, if there is one, from ending as COMPLETED. */
-export function noteRefusal(reason: string): void {
+export function noteRefusal(command: string, error: unknown): void {
   const directory = directoryAround(process.pid);
-  if (directory !== undefined) appendIn(directory, 'refused', Buffer.from(`${reason}\n`));
+  if (directory !== undefined) appendIn(directory, 'refused', Buffer.from(`${command}: ${errorText(error)}\n`));
 }
 
 export function readRefusal(directory: string): string | undefined {

@@ -2,10 +2,13 @@
 import { EXIT } from '../../../common/base/errors.ts';
 import { VERSION } from '../../../common/base/version.ts';
 import { optionLines } from '../../../common/cli/help.ts';
+import type { OptionTable } from '../../../common/cli/options.ts';
 import { processIo } from '../../../common/cli/process-io.ts';
 import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 import type { SLURM_COMMANDS } from '../../../common/model/job/submission.ts';
-import { getopt } from './getopt.ts';
+import { type Arguments, getopt } from './getopt.ts';
+import { noteRefusal } from './job-directory.ts';
+import { losesWork } from './lost-work.ts';
 import { sacct } from './sacct.ts';
 import { sbatch } from './sbatch.ts';
 import { scancel } from './scancel.ts';
@@ -23,8 +26,9 @@ const COMMON_OPTIONS = {
 export async function runSlurmCommand(name: (typeof SLURM_COMMANDS)[number], args: readonly string[]): Promise<number> {
   const [io, command] = [processIo(), COMMANDS[name]];
   const table = { ...command.options, ...COMMON_OPTIONS };
+  let parsed: Arguments<OptionTable> | undefined;
   try {
-    const parsed = getopt(table, args, command.stopAtWord);
+    parsed = getopt(table, args, command.stopAtWord);
     if (parsed.given.help !== undefined || 'usage' in parsed.given)
       io.out(`${[`Usage: ${name} [OPTIONS] ${command.words}`.trimEnd(), '', ...optionLines(table)].join('\n')}\n`);
     else if (parsed.given.version !== undefined)
@@ -32,6 +36,8 @@ export async function runSlurmCommand(name: (typeof SLURM_COMMANDS)[number], arg
     else return await command.run(parsed, io);
     return EXIT.done;
   } catch (error) {
+    // A signal only ends the command, as when `timeout` ends the wait of sbatch.
+    if (!io.signal.aborted && losesWork(name, args, parsed)) noteRefusal(name, error);
     io.err(errorLine(name, error));
     return EXIT.failed;
   }

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { textOf } from '../../../common/base/byte-text.ts';
 import { systemClock } from '../../../common/base/clock.ts';
 import { withoutControls } from '../../../common/base/controls.ts';
-import { EXIT, messageOf } from '../../../common/base/errors.ts';
+import { EXIT } from '../../../common/base/errors.ts';
 import { pollUntil } from '../../../common/base/poll-until.ts';
 import type { Io } from '../../../common/cli/verb.ts';
 import { lineThatHidesSlurm, submitsJobs } from '../../../common/guesses/submitting-script.ts';
@@ -20,7 +20,6 @@ import { parseBegin } from './begin-time.ts';
 import { checkDependency, parseDependency } from './dependency.ts';
 import { type Arguments, usage } from './getopt.ts';
 import { homeName } from './home-name.ts';
-import { noteRefusal } from './job-directory.ts';
 import { runOptionsFor, unknownExclusions, usableHome } from './job-members.ts';
 import { hasOwnSize, readNeeds } from './job-needs.ts';
 import { exportedVariables, submissionVariables } from './job-variables.ts';
@@ -37,10 +36,10 @@ export const sbatch = defineSlurmCommand({
   options: SBATCH_OPTIONS,
   stopAtWord: true,
   async run(args, io) {
-    const { job, directory, members, runOptions } = await prepare(args, io).catch((error: unknown) => {
-      if (args.given['test-only'] === undefined) noteRefusal(`sbatch: ${messageOf(error)}`);
-      throw error;
-    });
+    const job = await readJob(args, io);
+    const directory = await reachStore();
+    const members = await retryWhileAgentRestarts(() => agentClient(io.signal).nodes(), io.signal);
+    const runOptions = placementOf(job, members);
     const { options } = job;
     const notice = noticeOf(job, members);
     if (options['test-only'] !== undefined) {
@@ -52,13 +51,6 @@ export const sbatch = defineSlurmCommand({
     return options.wait === undefined ? EXIT.done : await waitFor(number, directory, io);
   },
 });
-
-async function prepare(args: Arguments<typeof SBATCH_OPTIONS>, io: Io) {
-  const job = await readJob(args, io);
-  const directory = await reachStore('sbatch');
-  const members = await retryWhileAgentRestarts(() => agentClient(io.signal).nodes(), io.signal);
-  return { job, directory, members, runOptions: placementOf(job, members) };
-}
 
 type CheckedJob = Awaited<ReturnType<typeof readJob>>;
 

@@ -5,7 +5,7 @@ import { isInsideJob, ownJobs } from '../../client/agent-client.ts';
 import { signalNumber } from '../jobs/signal-word.ts';
 import { listOf, usage } from './getopt.ts';
 import { directoriesOf, signalSteps } from './job-directory.ts';
-import { defineSlurmCommand } from './slurm-command.ts';
+import { defineSlurmCommand, errorLine } from './slurm-command.ts';
 import { existingStore } from './store-in-job.ts';
 import { idsOf, taskFilter, tasksOfId, tasksOfIds } from './task-filter.ts';
 import { cancelTasks, readTasks, type Task } from './tasks.ts';
@@ -29,18 +29,18 @@ export const scancel = defineSlurmCommand({
   async run({ given, words }, io) {
     const filters = { user: given.user, name: given.name ?? given.jobname, states: given.state };
     const ids = idsOf(words);
-    // An empty value usually comes from an unset variable, and must not widen the selection.
-    if (words.some((word) => idsOf([word]).length === 0)) throw usage('Invalid job id: it is empty');
-    const empty = Object.entries(filters).find(([name, list]) => name !== 'user' && listOf(list)?.length === 0);
-    if (empty !== undefined) throw usage(`the list of ${empty[0] === 'name' ? 'names' : 'states'} is empty`);
-    if (ids.length === 0 && given.me === undefined && !Object.values(filters).some(Boolean))
-      throw usage('No job identification provided');
+    const emptiness = emptinessOf(words, filters, given.me !== undefined);
+    // Slurm cancels nothing either, so this is no refusal. Scripts clean up so when none of their jobs is left.
+    if (emptiness !== undefined) {
+      io.err(errorLine('scancel', emptiness));
+      return EXIT.failed;
+    }
     const signal = given.signal === undefined ? SIGKILL : signalNumber(given.signal);
     if (signal === undefined) throw usage(`Unknown job signal: ${given.signal}`);
     if (ids.some((id) => /\.\d+$/.test(id)))
       throw usage('a single step cannot be cancelled or signalled; name its job');
     const isWanted = taskFilter(filters);
-    using store = await existingStore('scancel');
+    using store = await existingStore();
     const unknown = given.quiet === undefined ? ids.filter((id) => tasksOfId(store, id).length === 0) : [];
     const tasks = (ids.length > 0 ? tasksOfIds(store, ids) : readTasks(store, 'ended IS NULL')).filter(isWanted);
     if (signal === SIGKILL) await store?.submit(() => cancelTasks(store, tasks));
@@ -52,6 +52,19 @@ export const scancel = defineSlurmCommand({
     return unknown.length === 0 ? EXIT.done : EXIT.failed;
   },
 });
+
+/** An empty value usually comes from an unset variable, and must not widen the selection. */
+function emptinessOf(
+  words: readonly string[],
+  filters: Readonly<Record<string, string | undefined>>,
+  hasMe: boolean,
+): string | undefined {
+  if (words.some((word) => idsOf([word]).length === 0)) return 'Invalid job id: it is empty';
+  const empty = Object.entries(filters).find(([name, list]) => name !== 'user' && listOf(list)?.length === 0);
+  if (empty !== undefined) return `the list of ${empty[0] === 'name' ? 'names' : 'states'} is empty`;
+  const selects = words.length > 0 || hasMe || Object.values(filters).some(Boolean);
+  return selects ? undefined : 'No job identification provided';
+}
 
 /** The agent's list tells which PIDs still belong to jobs. A deputy passes a signal to its group on to the job's group. */
 async function signalTasks(tasks: readonly Task[], signal: number, toGroup: boolean): Promise<void> {

@@ -7,7 +7,7 @@ import { MAX_ARRAY_JOBS } from '../../../common/model/job/submission.ts';
 import { filePath } from './file-pattern.ts';
 import { usage } from './getopt.ts';
 import { expandHostList } from './host-list.ts';
-import { noteRefusal, ownDescription } from './job-directory.ts';
+import { ownDescription } from './job-directory.ts';
 import { defineSlurmCommand } from './slurm-command.ts';
 import { existingStore } from './store-in-job.ts';
 import { idsOf, tasksOfIds } from './task-filter.ts';
@@ -47,11 +47,9 @@ export const scontrol = defineSlurmCommand({
   },
 });
 
-/** A job that asks to run again has not finished its work. */
 function refusal(verb: string, entity: string): Error {
   const message = `'${verb} ${entity}' is refused: PlumpOS has only 'show job', 'show hostnames' and 'show config'`;
-  if (verb.startsWith('requeue')) noteRefusal(`scontrol: ${message}; let the job submit its file again with sbatch`);
-  return usage(message);
+  return usage(verb.startsWith('requeue') ? `${message}; let the job submit its file again with sbatch` : message);
 }
 
 function linesText(lines: readonly string[]): string {

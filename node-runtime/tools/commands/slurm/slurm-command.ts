@@ -19,6 +19,10 @@ export function defineSlurmCommand<const T extends OptionTable>(command: SlurmCo
 }
 
 export function errorLine(command: string, error: unknown): string {
+  return `${command}: error: ${errorText(error)}`;
+}
+
+export function errorText(error: unknown): string {
   const hint = error instanceof PlumpError && error.hint !== undefined ? `; ${error.hint}` : '';
-  return `${command}: error: ${withoutControls(messageOf(error))}${hint}`;
+  return `${withoutControls(messageOf(error))}${hint}`;
 }

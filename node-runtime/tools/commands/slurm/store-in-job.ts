@@ -6,28 +6,24 @@ import { isInsideJob, openStoreInJob } from '../../client/agent-client.ts';
 import { retryWhileAgentRestarts } from '../../client/agent-restarts.ts';
 import { ownDirectory, Store } from '../../client/store/store.ts';
 import { homeName } from './home-name.ts';
-import { noteRefusal } from './job-directory.ts';
 
 /**
  * Returns the directory of the store. The first call keeps the job around this process at home.
- * @param writer names a command that is no mere query. Its refusal also makes the Slurm job around this process fail
  * @throws PlumpError PLUMP_REFUSED if that job is not at home
  */
-export async function reachStore(writer?: string): Promise<string> {
+export async function reachStore(): Promise<string> {
   if (!isInsideJob() || existsSync(PATHS.submissions)) return ownDirectory();
   try {
     await retryWhileAgentRestarts(openStoreInJob);
     return PATHS.innerStore;
   } catch (cause) {
-    const error = notAtHome(cause);
-    if (writer !== undefined) noteRefusal(`${writer}: ${error.message}; ${error.hint}`);
-    throw error;
+    throw notAtHome(cause);
   }
 }
 
 /** Returns undefined if the user has never submitted anything. */
-export async function existingStore(writer?: string): Promise<Store | undefined> {
-  return Store.existing(await reachStore(writer));
+export async function existingStore(): Promise<Store | undefined> {
+  return Store.existing(await reachStore());
 }
 
 /** A host cannot connect to the socket of the job's home. */

@@ -53,7 +53,7 @@ static int count_of(const char *text, const char *option, int minimum)
 {
 	long long count = read_number(text, MAX_COUNT);
 	if (count < minimum)
-		fail("Invalid numeric value \"%s\" for --%s.", text, option);
+		refuse("Invalid numeric value \"%s\" for --%s.", text, option);
 	return (int)count;
 }
 
@@ -70,7 +70,7 @@ static long minutes_of(const char *text)
 		separator = *at;
 		int is_days = separator == '-' && count == 0 && days < 0;
 		if (digits == 0 || digits > 5 || count == 3 || !(is_days || separator == ':' || separator == 0))
-			fail("Invalid --time specification '%s': write it as 30, 1:30:00 or 2-12", text);
+			refuse("Invalid --time specification '%s': write it as 30, 1:30:00 or 2-12", text);
 		*(is_days ? &days : &parts[count++]) = value;
 	}
 	if (days < 0 && count < 3)
@@ -210,7 +210,7 @@ void options_parse(struct options *options, int argc, char **argv)
 	}
 	options->command = argv + optind;
 	if (options->command[0] == NULL)
-		fail("No command given to execute.");
+		refuse("No command given to execute.");
 	for (char **word = options->command; *word != NULL; word++)
 		if (strcmp(*word, ":") == 0)
 			refuse("':' is refused: a step runs one command; start each with its own srun");

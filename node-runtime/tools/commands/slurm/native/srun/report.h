@@ -7,7 +7,7 @@ void report_error(const char *format, ...) __attribute__((format(printf, 1, 2)))
 /* Reports the error and exits with 1. */
 _Noreturn void fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
-/* Like fail(), for work that Slurm would have done. The job can then no longer end as COMPLETED. */
+/* Like fail(), for work that is now missing. The job can then no longer end as COMPLETED. */
 _Noreturn void refuse(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* Like calloc(3), but exits if there is no memory. */
