@@ -15,28 +15,12 @@ const QUERY = /^command -[vV] | (?:--?version|--help|-[Vvh])$/;
 const LIST_CALL = new RegExp(String.raw`\(\s*(?:\[\s*)?f?["'](?:${SUBMITTERS.join('|')})["'\s]`);
 /** The text that a command only prints, unless it has a command substitution. */
 const PRINTED = /\b(?:echo|printf|print)\b\(?(?:[^;&|"'`$]|\$(?!\()|'[^']*'|"(?:[^"`$]|\$(?!\())*")*/g;
-/** An assignment that keeps nothing of the previous value. */
-const NEW_PATH = /^\s*(?:export\s+)?PATH=(?!.*(?:PATH|plumpos\/slurm|PLUMPOS_SLURM_BIN))/;
 /** Longer lines are data, on which the patterns would be slow. */
 const MAX_LINE_LENGTH = 2000;
 
 /** On a host, such a job could not submit, and its later stages would never run. */
 export function submitsJobs(script: string): boolean {
   return codeLines(script).some((line) => LIST_CALL.test(line) || calls(line, SUBMITTERS));
-}
-
-/**
- * Returns the number of a line that replaces PATH before a call of srun or sbatch. The script would go on without that
- * command, and could end with status 0.
- */
-export function lineThatHidesSlurm(script: string): number | undefined {
-  const lines = codeLines(script);
-  const index = lines.findIndex((line) => NEW_PATH.test(line));
-  const later = lines.slice(index + 1).join('\n');
-  const isCalled = (line: string) => calls(line, ['srun', 'sbatch']);
-  return index >= 0 && !/plumpos\/slurm|PLUMPOS_SLURM_BIN/.test(later) && later.split('\n').some(isCalled)
-    ? index + 1
-    : undefined;
 }
 
 function codeLines(script: string): string[] {

@@ -42,6 +42,8 @@ export const C_CONSTANTS = {
   /** The variables of a Slurm job with the directory of Slurm's commands, and with its own private directory. */
   SLURM_BIN_VARIABLE: 'PLUMPOS_SLURM_BIN',
   SLURM_DIRECTORY_VARIABLE: 'PLUMPOS_SLURM_JOB',
+  /** The function that a Slurm job exports to bash, which calls it for a command that is not in PATH. */
+  SLURM_BASH_FUNCTION: 'command_not_found_handle',
   /** This variable is 1 in a Slurm job whose file alone has decided its number of CPUs. */
   SLURM_OWN_SIZE_VARIABLE: 'PLUMPOS_SLURM_OWN_SIZE',
   /** The size of one record in the private directory's file `steps`. */

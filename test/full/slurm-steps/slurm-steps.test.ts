@@ -111,7 +111,20 @@ test.serial('srun is found without any PATH, starts 512 tasks, and is not hidden
   );
   await sh.until(resultOf(id), 'COMPLETED|0:0');
   t.is(await sh('cat log'), '512 1024');
-  await t.throwsAsync(submit('#!/bin/sh\nPATH=/usr/bin\nsrun true'), { message: /line 2 of the script replaces PATH/ });
+  await sh.until(resultOf(await submit('#!/bin/sh\nPATH=/usr/bin\nsrun true &\nwait', '-w n1')), 'FAILED|1:0');
+  t.regex(await sh('tail -n 1 log'), /counts as FAILED.*srun was not found.*add :\$PATH/);
+  await sh.until(resultOf(await submit('#!/bin/sh\nPATH=/usr/bin:/bin ls\nsrun true')), 'COMPLETED|0:0');
+});
+
+test.serial('bash finds srun and sbatch after a job file has replaced PATH', async (t) => {
+  await sh("echo 'export PATH=/usr/local/bin:/usr/bin:/bin' >site.sh");
+  const loop = `for i in 1 2; do srun --export=NONE bash -c "srun touch found.$i" & done; wait`;
+  for (const [command, options] of [
+    [loop, '-w n1'],
+    ["sbatch -W -o /dev/null --wrap 'touch found.3'", ''],
+  ])
+    await sh.until(resultOf(await submit(`#!/bin/bash\n. ./site.sh\n${command}\necho end`, options)), 'COMPLETED|0:0');
+  t.is(await sh('echo found.*'), 'found.1 found.2 found.3');
 });
 
 test.serial('a slow reader gets all output of a step, and a process left behind cannot hold the step', async (t) => {

@@ -5,6 +5,7 @@ import { PROGRAM_TREE } from '../../../system/linux/process/program-tree.ts';
 import type { Variables } from '../sweeps/surroundings.ts';
 import type { ArrayIndexes } from './array-indexes.ts';
 import type { JobNeeds } from './job-needs.ts';
+import { bashFallback } from './replaced-path.ts';
 import type { SbatchOptions } from './sbatch-options.ts';
 import { type Definition, PARTITION, type Task } from './tasks.ts';
 
@@ -86,10 +87,12 @@ export function submissionVariables(
 }
 
 /** The variables that belong to the release that starts the job, which may be later than its submission. */
-export function startVariables({ PATH = SHELL_PATH }: Variables, minutes: number | undefined): Variables {
+export function startVariables(env: Variables, minutes: number | undefined): Variables {
+  const { PATH = SHELL_PATH } = env;
   const isFirst = PATH.startsWith(`${SLURM_DIRECTORY}:`);
   return {
     ...launchVariable(minutes),
+    ...bashFallback(env),
     [C_CONSTANTS.SLURM_BIN_VARIABLE]: SLURM_DIRECTORY,
     ...(!isFirst && { PATH: `${SLURM_DIRECTORY}:${PATH}` }),
   };

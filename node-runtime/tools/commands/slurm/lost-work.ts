@@ -2,6 +2,11 @@
 import type { OptionTable } from '../../../common/cli/options.ts';
 import type { Arguments } from './getopt.ts';
 
+/** Returns the commands that a script names, and without which its work is incomplete. */
+export function neededCommands(script: string): string[] {
+  return ['srun', 'sbatch', 'scancel'].filter((name) => script.includes(name));
+}
+
 /**
  * Whether a part of the job's work is missing after this command has thrown an error.
  * @param parsed is undefined if an option was invalid

@@ -7,7 +7,7 @@ import { withoutControls } from '../../../common/base/controls.ts';
 import { EXIT } from '../../../common/base/errors.ts';
 import { pollUntil } from '../../../common/base/poll-until.ts';
 import type { Io } from '../../../common/cli/verb.ts';
-import { lineThatHidesSlurm, submitsJobs } from '../../../common/guesses/submitting-script.ts';
+import { submitsJobs } from '../../../common/guesses/submitting-script.ts';
 import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 import type { NodeView } from '../../../common/model/member/member.ts';
 import { agentClient } from '../../client/agent-client.ts';
@@ -69,7 +69,6 @@ async function readJob({ given, words: [name, ...args] }: Arguments<typeof SBATC
     script,
     args,
     options,
-    pathAdvice: adviceOnPath(script.text),
     unreadLines: unreadDirectives(header, options),
     needs: readNeeds(options),
     array: options.array === undefined ? undefined : parseArray(options.array),
@@ -84,21 +83,6 @@ async function readJob({ given, words: [name, ...args] }: Arguments<typeof SBATC
       ...(hasOwnSize(options, given) && { [C_CONSTANTS.SLURM_OWN_SIZE_VARIABLE]: '1' }),
     },
   };
-}
-
-/** @throws PlumpError PLUMP_USAGE if the script would certainly lose a step */
-function adviceOnPath(script: string): string | undefined {
-  const line = lineThatHidesSlurm(script);
-  if (line === undefined) return undefined;
-  const advice = `line ${line} of the script replaces PATH, which hides srun and sbatch; add :$PATH to it`;
-  if (
-    script
-      .split('\n')
-      .slice(line)
-      .some((later) => /^\s*srun\s/.test(later))
-  )
-    throw usage(advice);
-  return advice;
 }
 
 /** Only a job at home can submit others. An option, unlike a variable, is not passed on to them. */
@@ -158,14 +142,13 @@ function isChosen(options: SbatchOptions, name: keyof SbatchOptions, choice: str
   return value === choice;
 }
 
-function noticeOf({ options, unreadLines, pathAdvice }: CheckedJob, members: readonly NodeView[]): string | undefined {
+function noticeOf({ options, unreadLines }: CheckedJob, members: readonly NodeView[]): string | undefined {
   const ignored = [
     ...Object.keys(options).flatMap((name) => (name in IGNORED_OPTIONS ? `--${name}` : [])),
     ...(unreadLines.length === 0 ? [] : [`line ${unreadLines.join(', ')} of the script (write '#SBATCH --option')`]),
   ];
   const [unknown, ...more] = unknownExclusions(options, members);
   const parts = [
-    ...(pathAdvice === undefined ? [] : [pathAdvice]),
     ...(ignored.length === 0 ? [] : [`PlumpOS ignores ${ignored.join(', ')}`]),
     ...(unknown === undefined
       ? []

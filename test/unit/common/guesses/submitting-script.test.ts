@@ -1,5 +1,5 @@
 import test from 'ava';
-import { lineThatHidesSlurm, submitsJobs } from '#runtime/common/guesses/submitting-script.ts';
+import { submitsJobs } from '#runtime/common/guesses/submitting-script.ts';
 
 test('a line that starts sbatch or a workflow driver counts', (t) => {
   for (const line of [
@@ -42,10 +42,4 @@ test('comments, messages, names and queries do not count', (t) => {
     'squeue -u $USER; sacct -j $SLURM_JOB_ID',
   ])
     t.false(submitsJobs(`#!/bin/sh\n${line}\n`), line);
-});
-
-test('a line hides the commands if it replaces PATH before a call', (t) => {
-  t.is(lineThatHidesSlurm('#!/bin/sh\nexport PATH=$HOME/bin:/usr/bin\nfor i in 1; do srun a; done'), 2);
-  for (const body of ['PATH=~/bin:$PATH\nsrun a', 'srun a\nPATH=/bin\na', 'PATH=/bin:/usr/lib/plumpos/slurm\nsrun a'])
-    t.is(lineThatHidesSlurm(`#!/bin/sh\n${body}`), undefined, body);
 });

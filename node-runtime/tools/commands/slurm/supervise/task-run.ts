@@ -9,8 +9,11 @@ import { Deputy } from '../../batch/deputy.ts';
 import { type FinalView, finalView, wasLost, wasRefused } from '../../batch/final-view.ts';
 import { hasFailed, PLUMPOS_FAILED } from '../../batch/job-log.ts';
 import type { Place } from '../../batch/place.ts';
+import { filePath } from '../file-pattern.ts';
 import { readRefusal, readSteps, signalSteps, type Step } from '../job-directory.ts';
 import { startVariables, taskVariables } from '../job-variables.ts';
+import { neededCommands } from '../lost-work.ts';
+import { missedCommand } from '../replaced-path.ts';
 import { idText, type JobLaunch, type State, type Task, type TaskRow } from '../tasks.ts';
 import { directoryFault, filesTrouble, TaskFiles } from './task-files.ts';
 
@@ -150,7 +153,7 @@ export class TaskRun {
     // As in Slurm, the processes that the script leaves behind end with it.
     if (typeof view === 'object' && view.state !== 'ended')
       await place.jobs?.signal(deputy.pid, os.constants.signals.SIGKILL).catch(() => {});
-    const result = withReportsOfJob(this.#resultOf(exit, view), files);
+    const result = await this.#withReportsOfJob(this.#resultOf(exit, view), files);
     if (result.isLost === true) files.note(lossNotice(task));
     if (exit.trouble !== undefined && result.trouble === undefined) files.note(exit.trouble);
     return result;
@@ -195,14 +198,19 @@ export class TaskRun {
       }),
     };
   }
-}
 
-/** A script usually goes on after a refused command, and ends with 0 although a part of its work is missing. */
-function withReportsOfJob(result: Result, files: TaskFiles): Result {
-  const [steps, refusal] = [readSteps(files.directory.path), readRefusal(files.directory.path)];
-  if (result.state !== 'COMPLETED' || refusal === undefined) return { ...result, steps };
-  files.note(`the job counts as FAILED, because a command was refused: ${withoutControls(refusal)}`);
-  return { ...result, steps, state: 'FAILED', status: 1, reason: 'CommandRefused' };
+  /** A script usually goes on after a refused command, and ends with 0 although a part of its work is missing. */
+  async #withReportsOfJob(result: Result, files: TaskFiles): Promise<Result> {
+    const steps = readSteps(files.directory.path);
+    if (result.state !== 'COMPLETED') return { ...result, steps };
+    const { error, script } = this.#launch;
+    const refusal =
+      readRefusal(files.directory.path) ??
+      (await missedCommand(filePath(error, this.task), files.script, neededCommands(script)));
+    if (refusal === undefined) return { ...result, steps };
+    files.note(`the job counts as FAILED, because a command was refused: ${withoutControls(refusal)}`);
+    return { ...result, steps, state: 'FAILED', status: 1, reason: 'CommandRefused' };
+  }
 }
 
 function launchFailure(cause: string | undefined): Result {

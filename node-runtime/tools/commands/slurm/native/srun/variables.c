@@ -45,11 +45,13 @@ static char *unquoted(char *item)
 
 static int is_exported(char *const *items, const char *variable)
 {
+	static const char FUNCTION[] = "BASH_FUNC_" SLURM_BASH_FUNCTION "%%=";
 	size_t length = strcspn(variable, "=");
 	for (; *items != NULL; items++)
 		if (strcasecmp(*items, "ALL") == 0 || (strncmp(*items, variable, length) == 0 && (*items)[length] == 0))
 			return 1;
-	return strncmp(variable, "SLURM", 5) == 0 || strncmp(variable, "PLUMPOS_", 8) == 0;
+	return strncmp(variable, "SLURM", 5) == 0 || strncmp(variable, "PLUMPOS_", 8) == 0 ||
+	       strncmp(variable, FUNCTION, sizeof FUNCTION - 1) == 0;
 }
 
 static void export_variables(const char *list)

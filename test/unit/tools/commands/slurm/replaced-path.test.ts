@@ -1,0 +1,47 @@
+// Job files that replace PATH, under the real shells. A script stands in for srun.
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import test, { type ExecutionContext } from 'ava';
+import { execa } from 'execa';
+import { exportedFunctions } from '#runtime/common/cli/caller.ts';
+import { bashFallback, missedCommand } from '#runtime/tools/commands/slurm/replaced-path.ts';
+
+async function runJob(t: ExecutionContext, shell: string, body: string, fallback = bashFallback({})) {
+  const cwd = mkdtempSync(path.join(os.tmpdir(), 'plumpos-path-'));
+  t.teardown(() => rmSync(cwd, { recursive: true }));
+  const [script, log, bin] = [`${cwd}/job1`, `${cwd}/log`, `${cwd}/bin`];
+  mkdirSync(bin);
+  writeFileSync(`${bin}/srun`, '#!/bin/sh\necho $$ >pid; printf "(%s)" "$@"; exit 3\n', { mode: 0o755 });
+  writeFileSync(`${cwd}/steps.sh`, 'srun a\n');
+  writeFileSync(script, `exec >log 2>&1; PATH=/nowhere\n${body}\ntrue\n`);
+  await execa(shell, [script], { cwd, extendEnv: false, env: { PLUMPOS_SLURM_BIN: bin, ...fallback } });
+  return { output: readFileSync(log, 'utf8').replaceAll(cwd, ''), advice: await missedCommand(log, script, ['srun']) };
+}
+
+test('bash runs srun with its arguments, its status and its own PID', async (t) => {
+  const body = `set -u; srun 'a b' '' c & wait $!; echo $?; [ $(<pid) = $! ] && echo same`;
+  t.deepEqual(await runJob(t, '/bin/bash', body), { output: '(a b)()(c)3\nsame\n', advice: undefined });
+});
+
+test('bash reports any other missing command as it usually does', async (t) => {
+  const body = 'set -u; absent a; echo $?\nf() {\nabsent\n}; f';
+  t.deepEqual(await runJob(t, '/bin/bash', body), await runJob(t, '/bin/bash', body, {}));
+});
+
+test('the log shows that a shell has missed srun', async (t) => {
+  for (const body of ['srun a & wait', '. ./steps.sh', 'eval srun a', 'printf text; srun a', '/nowhere/srun a'])
+    t.regex((await runJob(t, '/bin/sh', body)).advice ?? '', /srun was not found/, body);
+  t.regex((await runJob(t, '/bin/bash', '/nowhere/srun a')).advice ?? '', /^\/nowhere\/srun was not found/);
+});
+
+test('a search for srun, another command and the log of another job do not count', async (t) => {
+  const body = 'type srun; hash srun; command -v srun; mosrun a; echo "$0"2: 3: srun: not found';
+  for (const shell of ['/bin/sh', '/bin/bash']) t.is((await runJob(t, shell, body)).advice, undefined, shell);
+});
+
+test("the function neither replaces the user's own nor makes a batch use bash", (t) => {
+  const own = { 'BASH_FUNC_command_not_found_handle%%': '() { true; }' };
+  t.deepEqual(bashFallback(own), own);
+  t.deepEqual(exportedFunctions(bashFallback({})), []);
+});
