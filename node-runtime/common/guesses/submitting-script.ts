@@ -1,6 +1,7 @@
 // Guesses how a Slurm job file uses Slurm's commands.
 
 const SUBMITTERS = ['sbatch', 'snakemake', 'nextflow'];
+const QUERIES = ['squeue', 'sacct', 'scontrol'];
 /** Keywords of the shell, and programs that run their arguments. */
 const LEADERS = new Set(
   'if then else elif do while until time exec eval trap command env nohup nice timeout xargs parallel srun'.split(' '),
@@ -10,17 +11,29 @@ const LAUNCHER =
   /^(?:(?:conda|mamba|micromamba) run(?: (?:-[np]|--name|--prefix) \S+| -\S+)*|python[\d.]* -m|(?:ba)?sh -l?c) /;
 /** An option, its number, or an assignment. */
 const NO_COMMAND = /^(?:-|\d|\w+=)/;
-const QUERY = /^command -[vV] | (?:--?version|--help|-[Vvh])$/;
+/** A call that only asks about the program. The -h of squeue omits the headings. */
+const QUERY = /^command -[vV] | (?:--?version|--help|-[Vv]|(?<!squeue.*)-h)$/;
 /** Python and R start a program from a list or a string. */
 const LIST_CALL = new RegExp(String.raw`\(\s*(?:\[\s*)?f?["'](?:${SUBMITTERS.join('|')})["'\s]`);
 /** The text that a command only prints, unless it has a command substitution. */
 const PRINTED = /\b(?:echo|printf|print)\b\(?(?:[^;&|"'`$]|\$(?!\()|'[^']*'|"(?:[^"`$]|\$(?!\())*")*/g;
+/** The condition of a loop, as far as it is on one line. */
+const CONDITION = /(?:^|[\s;&|({])(?:while|until)\s(.*?)(?=;\s*do\b|$)/g;
 /** Longer lines are data, on which the patterns would be slow. */
 const MAX_LINE_LENGTH = 2000;
 
 /** On a host, such a job could not submit, and its later stages would never run. */
 export function submitsJobs(script: string): boolean {
   return codeLines(script).some((line) => LIST_CALL.test(line) || calls(line, SUBMITTERS));
+}
+
+/** Whether a loop ends on a query. If that is refused, the script goes on before the jobs that it waits for have ended. */
+export function awaitsJobs(script: string): boolean {
+  return codeLines(script)
+    .join('\n')
+    .replaceAll(/\\\n|(?<=\||&&) *\n/g, ' ')
+    .split('\n')
+    .some((line) => [...line.matchAll(CONDITION)].some(([, condition = '']) => calls(condition, QUERIES)));
 }
 
 function codeLines(script: string): string[] {

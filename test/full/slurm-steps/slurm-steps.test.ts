@@ -155,6 +155,18 @@ test.serial('an unknown dependency fails the submitting job, but a test or an id
   await sh.until(resultOf(await submit('#!/bin/sh\nscancel 99999; true', '-w head')), 'COMPLETED|0:0');
 });
 
+test.serial('a job file that waits for others with squeue starts at home, and fails on a node', async (t) => {
+  await sh(`touch hold; sbatch -J producer -w n2 -o /dev/null --wrap '${HELD}; echo made >made'`);
+  const script = `#!/bin/sh
+while squeue -h -n producer | grep -q .; do rm -f hold; sleep 0.2; done
+cat made; true`;
+  await sh.until(resultOf(await submit(script, '-w n1')), 'FAILED|1:0');
+  t.regex(await sh('tail -n 1 log'), /counts as FAILED.*squeue: this job cannot.*sbatch -w head/);
+  const id = await submit(script);
+  await sh.until(resultOf(id), 'COMPLETED|0:0');
+  t.is(await sh(`cat log; sacct -nXP -o nodelist -j ${id}`), 'made\nhead');
+});
+
 test.serial('--begin delays a job, and an unknown name in --exclude gets a notice', async (t) => {
   const late = await sh(`sbatch --parsable -b now+1day --wrap true`);
   t.is(await sh(`squeue --start -h -o '%i %r'; scancel ${late}`), `${late} BeginTime`);

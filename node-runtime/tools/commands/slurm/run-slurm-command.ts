@@ -37,7 +37,7 @@ export async function runSlurmCommand(name: (typeof SLURM_COMMANDS)[number], arg
     return EXIT.done;
   } catch (error) {
     // A signal only ends the command, as when `timeout` ends the wait of sbatch.
-    if (!io.signal.aborted && losesWork(name, args, parsed)) noteRefusal(name, error);
+    if (!io.signal.aborted && losesWork({ name, args, parsed }, error)) noteRefusal(name, error);
     io.err(errorLine(name, error));
     return EXIT.failed;
   }

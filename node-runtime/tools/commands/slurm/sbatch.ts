@@ -7,7 +7,7 @@ import { withoutControls } from '../../../common/base/controls.ts';
 import { EXIT } from '../../../common/base/errors.ts';
 import { pollUntil } from '../../../common/base/poll-until.ts';
 import type { Io } from '../../../common/cli/verb.ts';
-import { submitsJobs } from '../../../common/guesses/submitting-script.ts';
+import { awaitsJobs, submitsJobs } from '../../../common/guesses/submitting-script.ts';
 import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 import type { NodeView } from '../../../common/model/member/member.ts';
 import { agentClient } from '../../client/agent-client.ts';
@@ -69,6 +69,8 @@ async function readJob({ given, words: [name, ...args] }: Arguments<typeof SBATC
     script,
     args,
     options,
+    submitsJobs: submitsJobs(script.text),
+    awaitsJobs: awaitsJobs(script.text),
     unreadLines: unreadDirectives(header, options),
     needs: readNeeds(options),
     array: options.array === undefined ? undefined : parseArray(options.array),
@@ -85,9 +87,9 @@ async function readJob({ given, words: [name, ...args] }: Arguments<typeof SBATC
   };
 }
 
-/** Only a job at home can submit others. An option, unlike a variable, is not passed on to them. */
+/** Only a job at home can submit or query others. An option, unlike a variable, is not passed on to them. */
 function placementOf(job: CheckedJob, members: readonly NodeView[]): string[] {
-  const home = submitsJobs(job.script.text) ? usableHome(job.needs, job.options, members, job) : undefined;
+  const home = job.submitsJobs || job.awaitsJobs ? usableHome(job.needs, job.options, members, job) : undefined;
   return runOptionsFor(job.needs, { ...job.options, ...(home !== undefined && { nodelist: home }) }, members);
 }
 
@@ -111,6 +113,7 @@ async function submit(job: CheckedJob, runOptions: readonly string[], directory:
     dependency,
     begin: job.begin,
     files,
+    awaitsJobs: job.awaitsJobs,
     cancelsIfBlocked: job.cancelsIfBlocked,
     requeues: options.requeue !== undefined,
   };

@@ -43,6 +43,8 @@ export interface Definition {
   readonly begin?: number | undefined;
   /** The patterns of the file names. The launch has them too, but ends with the job. */
   readonly files?: Readonly<Record<'input' | 'output' | 'error', string>>;
+  /** Its script seems to wait for other jobs, so it depends on its queries. */
+  readonly awaitsJobs?: boolean;
   readonly cancelsIfBlocked: boolean;
   readonly requeues: boolean;
 }

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { submitsJobs } from '#runtime/common/guesses/submitting-script.ts';
+import { awaitsJobs, submitsJobs } from '#runtime/common/guesses/submitting-script.ts';
 
 test('a line that starts sbatch or a workflow driver counts', (t) => {
   for (const line of [
@@ -42,4 +42,24 @@ test('comments, messages, names and queries do not count', (t) => {
     'squeue -u $USER; sacct -j $SLURM_JOB_ID',
   ])
     t.false(submitsJobs(`#!/bin/sh\n${line}\n`), line);
+});
+
+test('a script awaits jobs if the condition of a loop has a query', (t) => {
+  for (const lines of [
+    'while squeue -h -n producer | grep -q .; do sleep 2; done',
+    'while [ $(squeue -u $USER -h | wc -l) -gt 1 ]\ndo sleep 2; done',
+    'date; until [[ "$(sacct -nX -j $id -o state)" == *COMPLETED* ]]; do',
+    'while true; do while sleep 1 &&\n  scontrol show job $id | grep -q RUNNING; do',
+    'while ! \\\n  squeue -j $id; do',
+  ])
+    t.true(awaitsJobs(`#!/bin/sh\n${lines}\n`), lines);
+  for (const lines of [
+    'squeue; sacct -j $SLURM_JOB_ID',
+    'while sleep 60; do squeue >>log; done &',
+    'while true\ndo\n  squeue\ndone',
+    'squeue -h | while read line; do echo $line; done',
+    '# while squeue -h | grep -q .; do',
+    'echo "wait until squeue is empty"',
+  ])
+    t.false(awaitsJobs(`#!/bin/sh\n${lines}\n`), lines);
 });

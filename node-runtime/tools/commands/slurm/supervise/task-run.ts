@@ -206,7 +206,7 @@ export class TaskRun {
     const { error, script } = this.#launch;
     const refusal =
       readRefusal(files.directory.path) ??
-      (await missedCommand(filePath(error, this.task), files.script, neededCommands(script)));
+      (await missedCommand(filePath(error, this.task), files.script, neededCommands(script, this.task.definition)));
     if (refusal === undefined) return { ...result, steps };
     files.note(`the job counts as FAILED, because a command was refused: ${withoutControls(refusal)}`);
     return { ...result, steps, state: 'FAILED', status: 1, reason: 'CommandRefused' };
