@@ -167,6 +167,15 @@ cat made; true`;
   t.is(await sh(`cat log; sacct -nXP -o nodelist -j ${id}`), 'made\nhead');
 });
 
+test.serial('an array of jobs that wait for their own jobs leaves those room under the limit on jobs', async (t) => {
+  const { jobs } = await lab.answer('head', '/v1/ctl');
+  await lab.on('head', 'plumpos', 'ctl', 'set', 'jobs', '4');
+  t.teardown(() => lab.on('head', 'plumpos', 'ctl', 'set', 'jobs', `${jobs}`));
+  const id = await submit('#!/bin/sh\nsbatch -W -o /dev/null --wrap "echo $SLURM_ARRAY_TASK_ID >>children"', '-a 1-6');
+  await sh.until(`sacct -nXP -o state -j ${id} | uniq -c | xargs`, '6 COMPLETED');
+  t.is(await sh('sort children | xargs'), '1 2 3 4 5 6');
+});
+
 test.serial('--begin delays a job, and an unknown name in --exclude gets a notice', async (t) => {
   const late = await sh(`sbatch --parsable -b now+1day --wrap true`);
   t.is(await sh(`squeue --start -h -o '%i %r'; scancel ${late}`), `${late} BeginTime`);

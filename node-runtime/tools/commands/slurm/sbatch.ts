@@ -20,6 +20,7 @@ import { parseBegin } from './begin-time.ts';
 import { checkDependency, parseDependency } from './dependency.ts';
 import { type Arguments, usage } from './getopt.ts';
 import { homeName } from './home-name.ts';
+import { ownDescription } from './job-directory.ts';
 import { runOptionsFor, unknownExclusions, usableHome } from './job-members.ts';
 import { hasOwnSize, readNeeds } from './job-needs.ts';
 import { exportedVariables, submissionVariables } from './job-variables.ts';
@@ -98,6 +99,7 @@ async function submit(job: CheckedJob, runOptions: readonly string[], directory:
   const indexes = array?.indexes ?? [null];
   const takeNumbers = () => agentClient(io.signal).takeNumbers(indexes.length);
   const { first: number, user } = await retryWhileAgentRestarts(takeNumbers, io.signal);
+  const outer = ownDescription();
   const definition: Definition = {
     name: options['job-name'] || script.name,
     user,
@@ -113,6 +115,8 @@ async function submit(job: CheckedJob, runOptions: readonly string[], directory:
     dependency,
     begin: job.begin,
     files,
+    parent: outer && { number: outer.number, depth: (outer.definition.parent?.depth ?? 0) + 1 },
+    submitsJobs: job.submitsJobs,
     awaitsJobs: job.awaitsJobs,
     cancelsIfBlocked: job.cancelsIfBlocked,
     requeues: options.requeue !== undefined,

@@ -43,6 +43,10 @@ export interface Definition {
   readonly begin?: number | undefined;
   /** The patterns of the file names. The launch has them too, but ends with the job. */
   readonly files?: Readonly<Record<'input' | 'output' | 'error', string>>;
+  /** The Slurm job that has submitted it, and the number of jobs in the chain that ends with that one. */
+  readonly parent?: { readonly number: number; readonly depth: number } | undefined;
+  /** Its script seems to submit jobs. */
+  readonly submitsJobs?: boolean;
   /** Its script seems to wait for other jobs, so it depends on its queries. */
   readonly awaitsJobs?: boolean;
   readonly cancelsIfBlocked: boolean;

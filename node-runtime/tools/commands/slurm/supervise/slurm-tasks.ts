@@ -4,6 +4,7 @@ import { systemClock } from '../../../../common/base/clock.ts';
 import { messageOf } from '../../../../common/base/errors.ts';
 import { groupCommit } from '../../../../common/base/group-commit.ts';
 import { retryUntil } from '../../../../common/base/poll-until.ts';
+import { agentClient } from '../../../client/agent-client.ts';
 import type { Store } from '../../../client/store/store.ts';
 import { flushDisks } from '../../batch/flush-disks.ts';
 import { fittingJobs, type Place } from '../../batch/place.ts';
@@ -11,6 +12,7 @@ import { OpenMembers } from '../../sweeps/member-needs.ts';
 import { awaitsMembers } from '../../sweeps/surroundings.ts';
 import { outcomeOf } from '../dependency.ts';
 import { cancelTasks, type Job, type JobLaunch, readJobs, readTasks, type Task, type TaskRow } from '../tasks.ts';
+import { driversAmong, JobLimit, roomForDriver } from './driver-limit.ts';
 import { JobTroubles } from './job-troubles.ts';
 import { emptySpool } from './task-directory.ts';
 import { mayRequeue, recordResult, recordStart, recoverTasks } from './task-records.ts';
@@ -26,6 +28,7 @@ export class SlurmTasks {
   readonly #store: Store;
   readonly #place: Place;
   readonly #troubles: JobTroubles;
+  readonly #jobLimit: JobLimit;
   /** By task id. A task stays here until its result is on record. */
   readonly #runs = new Map<number, TaskRun>();
   readonly #record = groupCommit<{ task: Task; result: Result }>((ends) => this.#commit(ends));
@@ -39,6 +42,7 @@ export class SlurmTasks {
     this.#place = place;
     const onDue = () => (this.#version = undefined);
     this.#troubles = new JobTroubles({ store, clock: systemClock({ unref: true }), members: new OpenMembers(), onDue });
+    this.#jobLimit = new JobLimit(async () => Number((await agentClient().jobs.settings())['jobs']), onDue);
     recoverTasks(store);
     emptySpool();
   }
@@ -72,6 +76,7 @@ export class SlurmTasks {
     const waiting = [...this.#runs.values()].flatMap(({ hasStarted, task }) => (hasStarted ? [] : needsOf(task)));
     const open = this.#openJobs();
     this.#troubles.keepOnly(open);
+    const isDriver = driversAmong(open);
     const now = Date.now();
     const isEarly = ({ definition }: Job) => (definition.begin ?? 0) > now;
     this.#nextBegin = open
@@ -87,10 +92,17 @@ export class SlurmTasks {
         store.transaction(() => cancelTasks(store, readTasks(store, 'number = ?', job.number)));
         return true;
       }
-      if (outcome === 'met' && !isEarly(job))
-        waiting.push(...Array.from({ length: this.#submitTasksOf(job, room) }, () => needs));
+      if (outcome !== 'met' || isEarly(job)) continue;
+      const allowed = isDriver(job) ? Math.min(room, this.#roomForDriver(job, isDriver, window)) : room;
+      waiting.push(...Array.from({ length: this.#submitTasksOf(job, allowed) }, () => needs));
     }
     return false;
+  }
+
+  #roomForDriver(job: Job, isDriver: (job: Job) => boolean, window: number): number {
+    const limit = this.#jobLimit.current();
+    const active = [...this.#runs.values()].map(({ task }) => task).filter(isDriver);
+    return limit === undefined ? 0 : roomForDriver(job, active, window, limit);
   }
 
   /** Returns the number of tasks that it has submitted. */
