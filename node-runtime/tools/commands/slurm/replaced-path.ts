@@ -13,6 +13,8 @@ printf '%s: line %s: %s: command not found\\n' "\${BASH_SOURCE[1]:-$0}" "\${BASH
 const NOT_FOUND =
   /^(?:line )?\d+: (?:eval: |[^:]*\/[^:]*: )?((?:[^:]*\/)?(\w+)): (?:(?:command )?not found|No such file or directory)$/;
 const MAX_LOG_BYTES = 4 * 2 ** 20;
+/** The pattern would be slow on a longer line. */
+const MAX_LINE_LENGTH = 1000;
 
 /** Returns the exported function with which bash finds the commands. One of the user's own stays in place. */
 export function bashFallback(env: Variables): Variables {
@@ -31,7 +33,7 @@ export async function missedCommand(
 ): Promise<string | undefined> {
   const text = names.length === 0 ? '' : await endOf(log).catch(() => '');
   for (const rest of text.split(`${script}: `).slice(1)) {
-    const [, typed, name = ''] = NOT_FOUND.exec(rest.split('\n', 1)[0] ?? '') ?? [];
+    const [, typed, name = ''] = NOT_FOUND.exec(rest.slice(0, MAX_LINE_LENGTH).split('\n', 1)[0] ?? '') ?? [];
     if (names.includes(name))
       return `${typed} was not found; call it as ${name}, and add :$PATH where the script replaces PATH`;
   }
