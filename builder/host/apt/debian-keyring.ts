@@ -10,8 +10,8 @@ const OWN_KEYS = path.join(import.meta.dirname, 'debian-archive-keys.asc');
 
 /**
  * Returns the value of a source's Signed-By field: the path of the machine's keyring if that is recent, because Debian
- * updates it, and otherwise the keys of this repository. apt splits a path at its spaces and commas, so
- * the keys are inline if theirs has any. That needs apt 2.4.
+ * updates it, and otherwise the path of this repository's key file. apt would split a path that has a space or a comma.
+ * In that case the field holds the keys themselves, which needs apt 2.4 or later.
  */
 export function debianKeys(root = '/', ownKeys = OWN_KEYS): string {
   const keyring = KEYRINGS.map((file) => path.join(root, file)).find((file) => existsSync(file));

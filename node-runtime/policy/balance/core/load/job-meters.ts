@@ -37,7 +37,7 @@ const UNMEASURED = 100;
 const GRAIN = 10;
 /** Background demand counts in steps of half a CPU, so that a CPU that runs little but the agent is idle. */
 const BACKGROUND_GRAIN = 50;
-/** CPU-bound processes demand whole CPUs, which is exactly at a step. Three of them may be measured as 298. */
+/** Three CPU-bound processes may be measured as 298. This factor keeps that from being rounded down to 250. */
 const BACKGROUND_TOLERANCE = 1.02;
 /**
  * Background demand may not rise while jobs arrive or leave, because most of it is then short-lived dump and restore

@@ -1,7 +1,7 @@
 // Limits drivers: the Slurm jobs that submit others. They give up their CPUs, so the queue would start them all at once.
 import type { Job } from '../tasks.ts';
 
-/** They wait for their own jobs, and so must leave most of home's `jobs` limit to those. */
+/** Drivers wait for the jobs that they submit, so they must leave most of home's `jobs` limit to those jobs. */
 const MAX_SHARE = 1 / 3;
 const MAX_AGE_MS = 3000;
 /** The lowest default of that limit, which applies until the agent has answered once. */
