@@ -11,6 +11,6 @@ test('each shutdown timeout is longer than the steps that it waits for', (t) => 
   // The slowest part of the final cleanup is waiting 10 s for an unkillable task (jobs/host/guest.ts).
   t.true(guests + ownJobs + 10_000 < agent);
   t.true(agent < killed && killed < asked);
-  const [, times, seconds] = /\$\(seq (\d+)\)[\s\S]*sleep ([\d.]+)/.exec(readFileSync(SHUTDOWN, 'utf8')) ?? [];
-  t.is(Number(times) * Number(seconds) * 1000, killed);
+  const [, seconds] = /wait_for_exit "\$agent" (\d+)/.exec(readFileSync(SHUTDOWN, 'utf8')) ?? [];
+  t.is(Number(seconds) * 1000, killed);
 });
