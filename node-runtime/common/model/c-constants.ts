@@ -52,6 +52,10 @@ export const C_CONSTANTS = {
   SLURM_MAX_TASKS: 512,
   /** The hidden command of the tools that makes an srun outside a job into one. */
   SLURM_ALLOCATION_COMMAND: 'internal-allocation',
+  /** The socket of a user's log gate, as a format for the uid. */
+  LOG_GATE_SOCKET: `${PATHS.run}/log-gate-%u.sock`,
+  /** The upper half of the message to a log gate that names a deputy instead of a ticket. */
+  LOG_GATE_EXPECT: 0xffff_ffff,
   MAX_CAPTURED_PROCESSES: 256,
   MAX_PID,
   MAX_EXTRAS,

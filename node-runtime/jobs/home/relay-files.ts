@@ -10,6 +10,7 @@ import { relayClose } from '../job/linux/relay-control.ts';
 import { removeFile } from '../../system/linux/files/remove-file.ts';
 import { replaceFile } from '../../system/linux/files/replace-file.ts';
 import { endOf } from '../job/core/job-state.ts';
+import { expectDeputy } from './linux/log-gate-client.ts';
 
 /**
  * Each job has a one-line file, out-ID, which the relay reads for every new connection. After each change the relay
@@ -35,6 +36,10 @@ export class RelayFiles implements RelayTable {
 
   wait(job: Job): Promise<void> {
     return this.#put(job, 'wait');
+  }
+
+  expect({ spec, deputy }: Job): Promise<void> {
+    return expectDeputy(spec.user.uid, deputy.pid);
   }
 
   connect(job: Job): Promise<void> {

@@ -111,6 +111,19 @@ test.serial('a job that keeps opening its log can migrate, and finds its output 
   t.is(await sh(resultOf(id)), 'COMPLETED|0:0');
 });
 
+test.serial('a job that opens its log after a pause waits for a deputy that has not reconnected yet', async (t) => {
+  const search = 'echo last; grep -qx last slow.log';
+  const job = `echo $$ >pid; while [ -e hold ]; do cat slow.log >/dev/null; done; ${search}`;
+  for (const pause of ['migrate $pid $other', 'checkpoint $pid']) {
+    const id = await sh(`touch hold; rm -f pid; sbatch --parsable -x n2 -o slow.log --wrap '${job}'`);
+    await sh(`until [ -s pid ]; do sleep 0.1; done; pid=$(cat pid); other=n1
+[ "$(squeue -h -j ${id} -o %N)" = head ] || other=head
+kill -STOP $pid; plumpos ${pause} && rm hold && sleep 0.5; status=$?; kill -CONT $pid; exit $status`);
+    await sh.until(`squeue -h -j ${id}`, '');
+    t.is(await sh(resultOf(id)), 'COMPLETED|0:0', pause);
+  }
+});
+
 test.serial('no line is lost from a log that jobs share, reopen as /dev/stderr or have in /run', async (t) => {
   const lines = 'for i in $(seq 200); do echo $SLURM_JOB_ID $i; done';
   t.is(await sh(`sbatch -W -a 1-6 --open-mode=append -o all --wrap '${lines}' >&2; sort -u all | wc -l`), '1200');

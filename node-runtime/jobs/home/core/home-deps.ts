@@ -19,6 +19,8 @@ import type { NetworkAccess } from './hosts/own-networks.ts';
 export interface RelayTable {
   /** Makes the deputy retry until the job has a host again. */
   wait(job: Job): Promise<void>;
+  /** A paused job is about to continue, so an open of its log must wait for the deputy again. It never fails. */
+  expect(job: Job): Promise<void>;
   /** Points the relay at the job's current host. */
   connect(job: Job): Promise<void>;
   /** Makes the deputy print the text, if any, and exit with the status. */

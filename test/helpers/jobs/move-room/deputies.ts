@@ -31,6 +31,7 @@ export class Deputies {
   relay(): RelayTable {
     return {
       wait: async (job) => void (this.#of(job).stream = 'wait'),
+      expect: async () => {},
       connect: async (job) => void (this.#of(job).stream = job.host),
       over: async (job, status, text) => this.#tell(job, { status, text }),
       warn: async (_job, text) => void this.warnings.push(text),

@@ -17,7 +17,7 @@ import { hasEnded } from '../../../job/core/job-state.ts';
 
 export type RestoreDeps = SpecDeps &
   Uses<'stop' | 'random' | 'kernel' | 'host' | 'members' | 'places' | 'settings' | 'checkpoints'> &
-  Uses<'life' | 'liveness' | 'staleCopies' | 'hooks'>;
+  Uses<'life' | 'liveness' | 'staleCopies' | 'hooks' | 'relay'>;
 
 export interface RestoreFailure {
   readonly text: string;
@@ -90,6 +90,7 @@ export async function restoreOn(
     const dump = dumpOf(checkpoint);
     if ((await step(() => host.restore(ref, spec, token, dump))) === 'queued') await step(() => host.prepared(ref));
     await step(() => routeToHost(home, job));
+    await step(() => home.relay.expect(job));
     reached = 'go';
     for (const hook of home.hooks) hook.restored?.(job);
     await step(() => host.go(ref));

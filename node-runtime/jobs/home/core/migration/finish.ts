@@ -51,6 +51,7 @@ async function continueOnTarget(home: FinishDeps, job: Job, steps: Steps, holdsL
  */
 async function go(home: FinishDeps, job: Job, holdsLocks: boolean): Promise<void> {
   const isSourceGone = job.staleCopies.every(({ member }) => member !== home.self);
+  await home.relay.expect(job);
   try {
     await home.host(job.host).go(currentRef(home.self, job));
   } catch (cause) {

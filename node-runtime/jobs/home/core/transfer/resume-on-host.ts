@@ -17,7 +17,10 @@ export async function resumeOnHost(home: ResumeDeps, job: Job): Promise<void> {
   const { state } = job;
   if (state.name !== 'aborting' && state.name !== 'saving') return;
   try {
-    const resume = () => home.host(job.host).resume(currentRef(home.self, job), state.generation);
+    const resume = async () => {
+      await home.relay.expect(job);
+      await home.host(job.host).resume(currentRef(home.self, job), state.generation);
+    };
     await retryUntilAcknowledged(home, job, resume, () => home.staleCopies.reap(job));
   } catch (error) {
     home.stop.throwIfAborted();

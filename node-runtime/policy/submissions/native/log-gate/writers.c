@@ -18,6 +18,7 @@ struct log {
 
 static struct writer {
 	int socket, is_late;
+	pid_t pid;
 	uint64_t answered;
 	struct log logs[LOGS];
 } writers[MAX_WRITERS];
@@ -84,7 +85,7 @@ void writers_accept(int group, int listener, int max_fd)
 		return;
 	}
 	struct writer *writer = &writers[writer_count++];
-	*writer = (struct writer){ .socket = fd, .answered = last_ticket };
+	*writer = (struct writer){ .socket = fd, .pid = deputy.pid, .answered = last_ticket };
 	for (int i = 0; i < LOGS; i++)
 		writer->logs[i] = watch(group, deputy, STDOUT_FILENO + i);
 	send_ticket(writer);
@@ -106,18 +107,37 @@ static void remove_writer(int group, struct writer *writer)
 		unwatch(group, gone.logs[i]);
 }
 
+/* A late writer has not been sent the tickets of the opens that are held now. */
+static void expect(struct writer *writer)
+{
+	if (writer->is_late)
+		send_ticket(writer);
+	writer->is_late = 0;
+}
+
+static void expect_deputy(pid_t pid)
+{
+	for (int i = 0; i < writer_count; i++)
+		if (writers[i].pid == pid)
+			expect(&writers[i]);
+}
+
 /* It goes backwards, because the last writer takes the place of a removed one. */
 void writers_read(int group, const struct pollfd *fds)
 {
 	for (int i = writer_count - 1; i >= 0; i--) {
 		struct writer *writer = &writers[i];
+		uint64_t message;
 		if (fds[i].revents == 0)
 			continue;
-		if (writer->is_late) /* it has not been sent the tickets of the opens that are held now */
-			send_ticket(writer);
-		writer->is_late = 0;
-		if (read(writer->socket, &writer->answered, sizeof writer->answered) != sizeof writer->answered)
+		if (read(writer->socket, &message, sizeof message) != sizeof message) {
 			remove_writer(group, writer);
+		} else if (message >> 32 == LOG_GATE_EXPECT) {
+			expect_deputy((pid_t)(uint32_t)message);
+		} else {
+			writer->answered = message;
+			expect(writer);
+		}
 	}
 }
 

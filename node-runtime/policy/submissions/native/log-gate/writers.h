@@ -25,7 +25,7 @@ uint64_t writers_ask(struct file_id log);
 
 /*
  * Returns whether no writer of the log has to be waited for. After `is_overdue`, nobody waits for the missing ones
- * until they answer again, so a silent host delays only one open.
+ * until they answer again or the agent expects them, so a silent host delays only one open.
  */
 int writers_have_answered(struct file_id log, uint64_t ticket, int is_overdue);
 
