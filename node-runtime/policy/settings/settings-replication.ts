@@ -56,12 +56,17 @@ export class SettingsReplication implements Disposable {
     this.#store = new ReplicaStore(loadState(replicasFile, decodeReplicas, log) ?? [], (all) =>
       saveState(replicasFile, all),
     );
-    deps.settings.onSet = (keys) => this.#change(withSet(this.#own, keys, boot));
+    deps.settings.onSet = (keys) => {
+      this.#change(withSet(this.#own, keys, boot));
+      // The node may be switched off before the next poll.
+      this.#sendToHolders();
+    };
     this.#poll();
   }
 
   [Symbol.dispose](): void {
     this.#timer?.[Symbol.dispose]();
+    this.#timer = undefined;
     this.#deps.settings.onSet = undefined;
   }
 
@@ -71,10 +76,15 @@ export class SettingsReplication implements Disposable {
     return this.#store.exchange(given, macs);
   }
 
+  /** Finds new holders, and retries the exchanges that have failed. */
   #poll(): void {
-    const { clock, members } = this.#deps;
-    this.#timer = pollAfter(clock, POLL_INTERVAL_MS, () => this.#poll());
-    const all = members();
+    this.#timer = pollAfter(this.#deps.clock, POLL_INTERVAL_MS, () => this.#poll());
+    this.#sendToHolders();
+  }
+
+  /** Starts exchanges with holders that lack the current state. Each one that succeeds starts the next. */
+  #sendToHolders(): void {
+    const all = this.#deps.members();
     const self = all.find((view) => view.self);
     const mac = self?.macs[0];
     if (self?.kind !== 'node' || mac === undefined) return;
@@ -108,9 +118,11 @@ export class SettingsReplication implements Disposable {
       // An older version does not have this call, so a retry would not help.
       if (error instanceof PlumpError && error.code === 'PLUMP_PROTOCOL') this.#sent.set(member, name);
       log.debug('settings could not be exchanged', { member, error: messageOf(error) });
+      return;
     } finally {
       this.#sending.delete(member);
     }
+    if (this.#timer !== undefined) this.#sendToHolders();
   }
 
   #adopt(replica: SettingsReplica, member: string): void {

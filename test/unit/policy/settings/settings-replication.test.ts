@@ -79,6 +79,23 @@ test('a diskless node gets its settings back after a reboot', async (t) => {
   t.deepEqual(cluster.events, ['n1 settings.back: settings of this machine came back from head0: block, speed']);
 });
 
+test('every holder has the last change of a node that is switched off right after it', async (t) => {
+  const holders = ['head0', 'n2', 'n3', 'n4', 'n5', 'n6'];
+  for (const survivor of holders) {
+    const cluster = new Cluster(t);
+    for (const name of holders) cluster.boot(name);
+    const first = cluster.boot('n1');
+    await cluster.clock.passGently(5000);
+    first.set({ speed: 900 });
+    first.set({ block: true });
+    await cluster.clock.passGently(0);
+    for (const name of holders) if (name !== survivor) cluster.off(name);
+    const again = cluster.boot('n1');
+    await cluster.clock.passGently(5000);
+    t.deepEqual(again.stored(), { speed: 900, block: true }, survivor);
+  }
+});
+
 test('the newest replica wins, but settings changed since boot are kept', async (t) => {
   const cluster = new Cluster(t);
   for (const name of ['head0', 'n2']) cluster.boot(name);
