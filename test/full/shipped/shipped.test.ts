@@ -30,6 +30,19 @@ test.serial('a Slurm job on a node finds in its log what it has just printed', a
   t.is(await userShell(lab, 'own-log')(`sbatch -W -w n1 -o log --wrap '${job}' >&2; tail -n 1 log`), 'step10');
 });
 
+// The kernel of the machine that runs the tests may have MPTCP switched off.
+test.serial('a job with an MPTCP socket does not migrate, and says why', async (t) => {
+  const sh = userShell(lab, 'mptcp');
+  const program = 'socket(S, 2, 1, 262) or die $!; open(F, ">opened"); sleep 1 while -e "hold"';
+  const pid = await sh(`touch hold; plumpos run --detach --on n1,n2 perl -e '${program}' </dev/null`);
+  await sh.until('ls opened', 'opened');
+  const { stdout } = await sh.try(`plumpos ps --why; for to in n1 n2; do plumpos migrate ${pid} $to 2>&1; done`);
+  await sh('rm hold');
+  await sh.until('plumpos ps --json', '[]');
+  t.regex(stdout, new RegExp(`^${pid} .*cantmove: MPTCP socket \\(perl, pid ${pid}\\)`, 'm'));
+  t.regex(stdout, /^plumpos: cantmove: MPTCP socket/m);
+});
+
 test.serial('a job whose node is cut off continues from its periodic checkpoint, and repeats no output', async (t) => {
   const { install, step } = checkpointSteps(lab);
   await install();

@@ -163,7 +163,7 @@ const OTHERS: readonly MigrationRow[] = [
     obstacle: 'socket-protocol',
     how: '',
     openMosix: '',
-    test: `${REASON_TEST} an MPTCP socket`,
+    test: 'a job with an MPTCP socket does not migrate, and says why',
   },
   {
     what: "`--net host`: home's own network",

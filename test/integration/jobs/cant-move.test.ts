@@ -52,7 +52,6 @@ const HELD: Readonly<Record<string, readonly [words: string[], reason: string]>>
   'a userfaultfd': [['faults'], 'userfaultfd'],
   'huge pages': [['huge'], 'huge pages'],
   'a POSIX message queue': [['queue', '/plumpos-test'], 'POSIX mqueue /plumpos-test'],
-  'an MPTCP socket': [['multipath'], 'MPTCP socket'],
   'a device': [['reads', '/dev/kmsg'], 'device /dev/kmsg'],
   'a nested user namespace': [['nested'], 'nested user namespace'],
   'a debugger': [['traced'], 'ptrace: holders traces it'],
