@@ -43,6 +43,8 @@ export class SettingsReplication implements Disposable {
   /** By member: the state that it last received from this one. */
   readonly #sent = new Map<string, string>();
   readonly #sending = new Set<string>();
+  /** The members whose exchange has failed since the last poll. */
+  readonly #failed = new Set<string>();
   /** The holders of this member's replica, and the member list that they were chosen from. */
   #chosen: { readonly members: readonly NodeView[]; readonly holders: readonly NodeView[] } | undefined;
   #timer: Disposable | undefined;
@@ -79,10 +81,11 @@ export class SettingsReplication implements Disposable {
   /** Finds new holders, and retries the exchanges that have failed. */
   #poll(): void {
     this.#timer = pollAfter(this.#deps.clock, POLL_INTERVAL_MS, () => this.#poll());
+    this.#failed.clear();
     this.#sendToHolders();
   }
 
-  /** Starts exchanges with holders that lack the current state. Each one that succeeds starts the next. */
+  /** Starts exchanges with holders that lack the current state. Each one that ends starts the next. */
   #sendToHolders(): void {
     const all = this.#deps.members();
     const self = all.find((view) => view.self);
@@ -92,6 +95,7 @@ export class SettingsReplication implements Disposable {
       if (
         this.#sent.get(overlay) !== this.#stateKey() &&
         !this.#sending.has(overlay) &&
+        !this.#failed.has(overlay) &&
         this.#sending.size < MAX_EXCHANGES
       )
         void this.#sendTo(overlay, mac);
@@ -118,7 +122,7 @@ export class SettingsReplication implements Disposable {
       // An older version does not have this call, so a retry would not help.
       if (error instanceof PlumpError && error.code === 'PLUMP_PROTOCOL') this.#sent.set(member, name);
       log.debug('settings could not be exchanged', { member, error: messageOf(error) });
-      return;
+      this.#failed.add(member);
     } finally {
       this.#sending.delete(member);
     }

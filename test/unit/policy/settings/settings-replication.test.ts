@@ -14,6 +14,8 @@ import { VirtualClock } from '../../../helpers/common/virtual-clock.ts';
 class Cluster {
   readonly clock = new VirtualClock();
   readonly events: string[] = [];
+  /** The machines that still count as alive, but cannot be reached. */
+  readonly silent = new Set<string>();
   readonly #directory: string;
   readonly #machines = new Map<string, { settings: SettingsFile; replication: SettingsReplication; overlay: string }>();
   #boots = 0;
@@ -36,8 +38,8 @@ class Cluster {
       boot,
       members: () => this.#views(overlay),
       tell: async (member, own) => {
-        const there = [...this.#machines.values()].find((machine) => machine.overlay === member);
-        if (there === undefined) throw new PlumpError('PLUMP_UNREACHABLE', 'it is off');
+        const [holder = '', there] = [...this.#machines].find(([, machine]) => machine.overlay === member) ?? [];
+        if (there === undefined || this.silent.has(holder)) throw new PlumpError('PLUMP_UNREACHABLE', 'it is off');
         return there.replication.exchange(overlay, own);
       },
       clock: this.clock,
@@ -94,6 +96,20 @@ test('every holder has the last change of a node that is switched off right afte
     await cluster.clock.passGently(5000);
     t.deepEqual(again.stored(), { speed: 900, block: true }, survivor);
   }
+});
+
+test('holders that cannot be reached keep no change from the others', async (t) => {
+  const cluster = new Cluster(t);
+  for (const name of ['head0', 'n2', 'n3', 'n4']) {
+    cluster.boot(name);
+    cluster.silent.add(name);
+  }
+  cluster.boot('n5');
+  cluster.boot('n1').set({ block: true });
+  await cluster.clock.passGently(0);
+  const again = cluster.boot('n1');
+  await cluster.clock.passGently(5000);
+  t.deepEqual(again.stored(), { block: true });
 });
 
 test('the newest replica wins, but settings changed since boot are kept', async (t) => {
