@@ -4,8 +4,8 @@
  * open that it holds. The deputy returns a ticket once it has written everything that the job had printed when that
  * arrived.
  *
- * A deputy cannot answer while its job is paused, so it may have missed the timeout. Before the job continues, the agent
- * connects to LOG_GATE_SOCKET, sends LOG_GATE_EXPECT << 32 | the deputy's PID, and waits until the gate closes.
+ * A deputy cannot answer while its job is paused, so it may have missed the timeout. Before the job continues, the
+ * agent connects to LOG_GATE_SOCKET, sends LOG_GATE_EXPECT << 32 | the deputy's PID, and waits until the gate closes.
  */
 #ifndef PLUMPOS_LOG_GATE_CALLS_H
 #define PLUMPOS_LOG_GATE_CALLS_H

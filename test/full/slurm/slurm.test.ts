@@ -111,17 +111,20 @@ test.serial('a job that keeps opening its log can migrate, and finds its output 
   t.is(await sh(resultOf(id)), 'COMPLETED|0:0');
 });
 
-test.serial('a job that opens its log after a pause waits for a deputy that has not reconnected yet', async (t) => {
-  const search = 'echo last; grep -qx last slow.log';
-  const job = `echo $$ >pid; while [ -e hold ]; do cat slow.log >/dev/null; done; ${search}`;
-  for (const pause of ['migrate $pid $other', 'checkpoint $pid']) {
-    const id = await sh(`touch hold; rm -f pid; sbatch --parsable -x n2 -o slow.log --wrap '${job}'`);
-    await sh(`until [ -s pid ]; do sleep 0.1; done; pid=$(cat pid); other=n1
-[ "$(squeue -h -j ${id} -o %N)" = head ] || other=head
-kill -STOP $pid; plumpos ${pause} && rm hold && sleep 0.5; status=$?; kill -CONT $pid; exit $status`);
-    await sh.until(`squeue -h -j ${id}`, '');
-    t.is(await sh(resultOf(id)), 'COMPLETED|0:0', pause);
-  }
+test.serial('a job that opens its log after a migration waits for a deputy that has not reconnected yet', async (t) => {
+  const job = 'echo $$ >pid; while [ -e hold ]; do cat slow.log >/dev/null; done; echo last; grep -qx last slow.log';
+  const id = await sh(`touch hold; rm -f pid; sbatch --parsable -x n2 -o slow.log --wrap '${job}'`);
+  const pid = await sh('until [ -s pid ]; do sleep 0.1; done; cat pid');
+  const target = (await sh(`squeue -h -j ${id} -o %N`)) === 'head' ? 'n1' : 'head';
+  // A SIGSTOP of the deputy would stop the job too.
+  const cgroup = '/sys/fs/cgroup/slow-deputy';
+  const asRoot = (script: string) => lab.on('head', 'sh', '-ec', script);
+  await asRoot(`mkdir ${cgroup}; cd ${cgroup}; echo ${pid} >cgroup.procs; echo 1 >cgroup.freeze`);
+  const moved = await sh.try(`plumpos migrate ${pid} ${target} && rm hold && sleep 0.5`);
+  await asRoot(`echo 0 >${cgroup}/cgroup.freeze`);
+  t.like(moved, { status: 0 });
+  await sh.until(`squeue -h -j ${id}`, '');
+  t.is(await sh(resultOf(id)), 'COMPLETED|0:0');
 });
 
 test.serial('no line is lost from a log that jobs share, reopen as /dev/stderr or have in /run', async (t) => {

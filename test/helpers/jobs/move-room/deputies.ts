@@ -22,6 +22,7 @@ export class Deputies {
   /** The end that was reported to each deputy, kept after it has exited. */
   readonly told = new Map<string, Told>();
   readonly warnings: string[] = [];
+  onExpect: (() => Promise<void>) | undefined;
 
   /** Kills the job's deputy. The agent notices at its next poll. */
   kill(job: Job): void {
@@ -31,7 +32,7 @@ export class Deputies {
   relay(): RelayTable {
     return {
       wait: async (job) => void (this.#of(job).stream = 'wait'),
-      expect: async () => {},
+      expect: async () => await this.onExpect?.(),
       connect: async (job) => void (this.#of(job).stream = job.host),
       over: async (job, status, text) => this.#tell(job, { status, text }),
       warn: async (_job, text) => void this.warnings.push(text),
