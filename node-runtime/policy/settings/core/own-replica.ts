@@ -35,7 +35,8 @@ export function withReplica(
   const same = replica.version === state.version && replica.boot === state.boot;
   if (same || replica.version < state.version) return undefined;
   const { touched } = state;
-  if (touched.length === 0)
+  // A tie gets a new version, or the node would alternate between the replicas of two holders for ever.
+  if (touched.length === 0 && replica.version > state.version)
     return { state: { ...state, version: replica.version, boot: replica.boot }, settings: replica.settings };
   const own = Object.fromEntries(touched.map((key) => [key, settings[key]]));
   return { state: { version: replica.version + 1, boot, touched }, settings: { ...replica.settings, ...own } };

@@ -132,6 +132,30 @@ test('the newest replica wins, but settings changed since boot are kept', async 
   t.deepEqual(third.stored(), { stay: true, speed: 500 }, 'the merged settings were replicated');
 });
 
+test('a node settles on one of two equally new replicas from different boots', async (t) => {
+  const cluster = new Cluster(t);
+  for (const [head, speed] of [
+    ['head0', 900],
+    ['head2', 500],
+  ] as const) {
+    cluster.boot(head);
+    cluster.boot('n1').set({ speed });
+    await cluster.clock.passGently(5000);
+    cluster.off(head);
+    cluster.off('n1');
+  }
+  for (const head of ['head0', 'head2']) cluster.boot(head);
+  const settings = cluster.boot('n1');
+  // Without an end, the exchanges would keep the virtual clock from advancing.
+  settings.onChange(() => cluster.events.length > 20 && cluster.off('n1'));
+  await cluster.clock.passGently(60_000);
+  t.true(cluster.events.length <= 2, cluster.events.join('\n'));
+  const again = cluster.boot('n1');
+  await cluster.clock.passGently(5000);
+  t.deepEqual(again.stored(), settings.stored());
+  t.truthy(again.stored().speed);
+});
+
 test('a head reads its settings from its disk, not from replicas', async (t) => {
   const cluster = new Cluster(t);
   cluster.boot('n1');
