@@ -54,7 +54,7 @@ export const C_CONSTANTS = {
   SLURM_ALLOCATION_COMMAND: 'internal-allocation',
   /** The socket of a user's log gate, as a format for the uid. */
   LOG_GATE_SOCKET: `${PATHS.run}/log-gate-%u.sock`,
-  /** The upper half of the message to a log gate that names a deputy instead of a ticket. */
+  /** The upper 32 bits of a message to a log gate whose lower 32 bits are a deputy's PID. */
   LOG_GATE_EXPECT: 0xffff_ffff,
   MAX_CAPTURED_PROCESSES: 256,
   MAX_PID,

@@ -4,7 +4,7 @@
  * open that it holds. The deputy returns a ticket once it has written everything that the job had printed when that
  * arrived.
  *
- * A deputy cannot answer while its job is paused, so it may have missed the timeout. Before the job continues, the
+ * A deputy cannot answer while its job is paused, so the gate may have timed out. Before the job continues, the
  * agent connects to LOG_GATE_SOCKET, sends LOG_GATE_EXPECT << 32 | the deputy's PID, and waits until the gate closes.
  */
 #ifndef PLUMPOS_LOG_GATE_CALLS_H

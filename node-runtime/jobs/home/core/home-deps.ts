@@ -19,7 +19,7 @@ import type { NetworkAccess } from './hosts/own-networks.ts';
 export interface RelayTable {
   /** Makes the deputy retry until the job has a host again. */
   wait(job: Job): Promise<void>;
-  /** A paused job is about to continue, so an open of its log must wait for the deputy again. It never fails. */
+  /** Makes opens of the job's log wait for its deputy again. Call it before a paused job continues. It never throws. */
   expect(job: Job): Promise<void>;
   /** Points the relay at the job's current host. */
   connect(job: Job): Promise<void>;

@@ -4,7 +4,7 @@ import { notifySocket } from '../../../system/linux/net/notify-socket.ts';
 
 const TIMEOUT_MS = 1000;
 
-/** Makes the gate wait for this deputy again, even if that has missed a timeout. It also succeeds without a gate. */
+/** Makes the gate wait for this deputy again, even if it has timed out before. It also succeeds without a gate. */
 export function expectDeputy(uid: number, deputyPid: number): Promise<void> {
   const message = Buffer.alloc(8);
   message.writeUInt32LE(deputyPid, 0);

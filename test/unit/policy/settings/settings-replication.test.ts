@@ -98,7 +98,7 @@ test('every holder has the last change of a node that is switched off right afte
   }
 });
 
-test('holders that cannot be reached keep no change from the others', async (t) => {
+test('a change reaches the other holders while four are unreachable', async (t) => {
   const cluster = new Cluster(t);
   for (const name of ['head0', 'n2', 'n3', 'n4']) {
     cluster.boot(name);
@@ -146,7 +146,7 @@ test('a node settles on one of two equally new replicas from different boots', a
   }
   for (const head of ['head0', 'head2']) cluster.boot(head);
   const settings = cluster.boot('n1');
-  // Without an end, the exchanges would keep the virtual clock from advancing.
+  // Switch the node off if it keeps alternating, because that loop would block the virtual clock.
   settings.onChange(() => cluster.events.length > 20 && cluster.off('n1'));
   await cluster.clock.passGently(60_000);
   t.true(cluster.events.length <= 2, cluster.events.join('\n'));
