@@ -43,7 +43,7 @@ export class SettingsReplication implements Disposable {
   /** By member: the state that it last received from this one. */
   readonly #sent = new Map<string, string>();
   readonly #sending = new Set<string>();
-  /** The members whose exchange has failed since the last poll. */
+  /** The members whose exchange has failed and waits for a retry. */
   readonly #failed = new Set<string>();
   /** The holders of this member's replica, and the member list that they were chosen from. */
   #chosen: { readonly members: readonly NodeView[]; readonly holders: readonly NodeView[] } | undefined;
@@ -81,7 +81,8 @@ export class SettingsReplication implements Disposable {
   /** Finds new holders, and retries the exchanges that have failed. */
   #poll(): void {
     this.#timer = pollAfter(this.#deps.clock, POLL_INTERVAL_MS, () => this.#poll());
-    this.#failed.clear();
+    // Retries wait until every holder has been tried, because a timeout lasts longer than a poll.
+    if (this.#sending.size === 0) this.#failed.clear();
     this.#sendToHolders();
   }
 

@@ -22,7 +22,8 @@ export function withSet(state: OwnState, keys: readonly string[], boot: string):
 }
 
 /**
- * Adopts a replica that is newer, or equally new but from another boot. Settings changed since this boot are kept.
+ * Adopts a newer replica, and keeps the settings that were changed since this boot. If there are such settings, it also
+ * merges them with an equally new replica from another boot.
  * @param boot the current boot ID
  * @returns undefined if the replica brings nothing new
  */
@@ -35,8 +36,9 @@ export function withReplica(
   const same = replica.version === state.version && replica.boot === state.boot;
   if (same || replica.version < state.version) return undefined;
   const { touched } = state;
-  // A tie gets a new version, or the node would alternate between the replicas of two holders for ever.
-  if (touched.length === 0 && replica.version > state.version)
+  // The node keeps the first of two equally new replicas. Otherwise it would alternate between them.
+  if (touched.length === 0 && replica.version === state.version) return undefined;
+  if (touched.length === 0)
     return { state: { ...state, version: replica.version, boot: replica.boot }, settings: replica.settings };
   const own = Object.fromEntries(touched.map((key) => [key, settings[key]]));
   return { state: { version: replica.version + 1, boot, touched }, settings: { ...replica.settings, ...own } };

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { sleep } from '#runtime/common/base/clock.ts';
 import { makeLog } from '#runtime/common/base/log.ts';
 import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { NodeView } from '#runtime/common/model/member/member.ts';
@@ -16,6 +17,8 @@ class Cluster {
   readonly events: string[] = [];
   /** The machines that still count as alive, but cannot be reached. */
   readonly silent = new Set<string>();
+  /** How long a call to one of them takes to fail. */
+  timeoutMs = 0;
   readonly #directory: string;
   readonly #machines = new Map<string, { settings: SettingsFile; replication: SettingsReplication; overlay: string }>();
   #boots = 0;
@@ -39,6 +42,7 @@ class Cluster {
       members: () => this.#views(overlay),
       tell: async (member, own) => {
         const [holder = '', there] = [...this.#machines].find(([, machine]) => machine.overlay === member) ?? [];
+        if (this.silent.has(holder) && this.timeoutMs > 0) await sleep(this.clock, this.timeoutMs);
         if (there === undefined || this.silent.has(holder)) throw new PlumpError('PLUMP_UNREACHABLE', 'it is off');
         return there.replication.exchange(overlay, own);
       },
@@ -112,6 +116,22 @@ test('a change reaches the other holders while four are unreachable', async (t) 
   t.deepEqual(again.stored(), { block: true });
 });
 
+test('a change reaches the last holder while eight others time out', async (t) => {
+  const cluster = new Cluster(t);
+  cluster.timeoutMs = 5000;
+  for (const name of ['head0', 'head2', 'head3', 'head4', 'n5', 'n6', 'n7', 'n8']) {
+    cluster.boot(name);
+    cluster.silent.add(name);
+  }
+  cluster.boot('n9');
+  cluster.boot('n1').set({ block: true });
+  await cluster.clock.passGently(30_000);
+  for (const name of cluster.silent) cluster.off(name);
+  const again = cluster.boot('n1');
+  await cluster.clock.passGently(5000);
+  t.deepEqual(again.stored(), { block: true });
+});
+
 test('the newest replica wins, but settings changed since boot are kept', async (t) => {
   const cluster = new Cluster(t);
   for (const name of ['head0', 'n2']) cluster.boot(name);
@@ -132,7 +152,8 @@ test('the newest replica wins, but settings changed since boot are kept', async 
   t.deepEqual(third.stored(), { stay: true, speed: 500 }, 'the merged settings were replicated');
 });
 
-test('a node settles on one of two equally new replicas from different boots', async (t) => {
+/** Leaves head0 and head2 switched off, with replicas of n1 that have the same version and differ in speed. */
+async function withTiedReplicas(t: ExecutionContext): Promise<Cluster> {
   const cluster = new Cluster(t);
   for (const [head, speed] of [
     ['head0', 900],
@@ -144,6 +165,38 @@ test('a node settles on one of two equally new replicas from different boots', a
     cluster.off(head);
     cluster.off('n1');
   }
+  return cluster;
+}
+
+test('a holder that returns with an equally new replica does not change a running node', async (t) => {
+  const cluster = await withTiedReplicas(t);
+  cluster.boot('head2');
+  const settings = cluster.boot('n1');
+  await cluster.clock.passGently(5000);
+  cluster.boot('head0');
+  await cluster.clock.passGently(5000);
+  t.deepEqual(settings.stored(), { speed: 500 });
+});
+
+test('two equally new replicas do not displace a newer one on a holder that is off', async (t) => {
+  const cluster = await withTiedReplicas(t);
+  const bootWith = async (...heads: string[]) => {
+    for (const name of ['n1', 'head0', 'head2', 'head3']) cluster.off(name);
+    for (const head of heads) cluster.boot(head);
+    const settings = cluster.boot('n1');
+    await cluster.clock.passGently(5000);
+    return settings;
+  };
+  const first = await bootWith('head2', 'head3');
+  cluster.off('head2');
+  first.set({ block: true });
+  await cluster.clock.passGently(5000);
+  await bootWith('head0', 'head2');
+  t.deepEqual((await bootWith('head3', 'head0', 'head2')).stored(), { speed: 500, block: true });
+});
+
+test('a node settles on one of two equally new replicas from different boots', async (t) => {
+  const cluster = await withTiedReplicas(t);
   for (const head of ['head0', 'head2']) cluster.boot(head);
   const settings = cluster.boot('n1');
   // Switch the node off if it keeps alternating, because that loop would block the virtual clock.
