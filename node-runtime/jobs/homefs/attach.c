@@ -30,6 +30,7 @@
 enum { OPEN_TREE = 428, TREE_CLONE = 1 };
 /* A host's kernel closes the files of an ended job in the background, and the server cannot rest before that. */
 enum { RELEASE_TIMEOUT_MS = 1000, RELEASE_POLL_MS = 10 };
+enum { COPY_TIMEOUT_MS = 20000 };
 
 /* Unlike stat(2), this asks no file system, which may hang. Returns 0 for a descriptor of -1. */
 static unsigned mount_id_of(int fd)
@@ -96,16 +97,35 @@ void attach_set_rest(const char *port, int rests)
 		die("the server does not %s: %s", rests ? "rest" : "wake", strerror(error));
 }
 
-void attach_declare(const char *port, char **directories)
+/* Sends a file in which each word ends with a NUL. Returns 0 or an errno. */
+static int send_words(const char *port, const struct control_message *message, char **words)
 {
-	struct control_message message = { .type = CONTROL_DECLARE };
-	int fd = memfd_create("installed", MFD_CLOEXEC), error = fd < 0 ? errno : 0;
-	for (char **each = directories; error == 0 && *each != NULL; each++)
+	int fd = memfd_create("words", MFD_CLOEXEC), error = fd < 0 ? errno : 0;
+	for (char **each = words; error == 0 && *each != NULL; each++)
 		error = write_all(fd, *each, strlen(*each) + 1) < 0 ? errno : 0;
 	if (error == 0)
-		error = lseek(fd, 0, SEEK_SET) < 0 ? errno : control_call(port, &message, &fd);
+		error = lseek(fd, 0, SEEK_SET) < 0 ? errno : control_call(port, message, &fd);
+	return error;
+}
+
+void attach_declare(const char *port, char **directories)
+{
+	int error = send_words(port, &(struct control_message){ .type = CONTROL_DECLARE }, directories);
 	if (error != 0)
 		die("the server does not take the directories of installed software: %s", strerror(error));
+}
+
+/* The server answers EBUSY while one of its threads still copies data. */
+void attach_restrict(const char *port, char **restrictions)
+{
+	struct control_message message = { .type = CONTROL_RESTRICT };
+	long long deadline = monotonic_ms() + COPY_TIMEOUT_MS;
+	int error;
+
+	while ((error = send_words(port, &message, restrictions)) == EBUSY && time_until(deadline) > 0)
+		pause_ms(RELEASE_POLL_MS);
+	if (error != 0)
+		die("the server does not take the restrictions: %s", strerror(error));
 }
 
 void attach_print_waits(const char *port)

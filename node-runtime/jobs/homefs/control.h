@@ -13,7 +13,8 @@ struct control_message {
 		CONTROL_REST,
 		CONTROL_WAKE,
 		CONTROL_LIST_WAITS,
-		CONTROL_DECLARE
+		CONTROL_DECLARE,
+		CONTROL_RESTRICT
 	} type;
 	uint8_t volume;
 	uint32_t mount_id;

@@ -14,6 +14,7 @@
 
 #include "compression.h"
 #include "link-meter.h"
+#include "native/clock.h"
 #include "native/io.h"
 #include "process.h"
 
@@ -24,6 +25,8 @@ enum {
 	MAX_PARTS = 64,
 	/* TCP alone would retry a cut link at intervals of up to two minutes. */
 	SILENCE_S = 10,
+	PROBE_INTERVAL_MS = 500,
+	MAX_ANSWER_AGE_MS = 2000,
 };
 
 struct message {
@@ -184,6 +187,29 @@ void wire_receive(frame_handler *handle)
 	}
 	if (at > 0)
 		memmove(bytes, bytes + at, input_length -= at);
+}
+
+uint64_t wire_mark(void)
+{
+	wire_send((struct frame){ .type = FRAME_ACK }, NULL, 0, NULL, 0);
+	return queued;
+}
+
+/* TCP needs up to twice SILENCE_S to close an idle connection whose link is cut. */
+int wire_is_up(void)
+{
+	static long long probe_at;
+	struct tcp_info info;
+
+	if (is_used_once)
+		return 1;
+	if (connection < 0 || getsockopt(connection, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){ sizeof info }) < 0)
+		return 0;
+	if (info.tcpi_last_ack_recv >= PROBE_INTERVAL_MS && time_until(probe_at) == 0) {
+		probe_at = monotonic_ms() + PROBE_INTERVAL_MS;
+		wire_mark();
+	}
+	return info.tcpi_last_ack_recv < MAX_ANSWER_AGE_MS;
 }
 
 void newcomer_open(struct newcomer *newcomer, int fd)

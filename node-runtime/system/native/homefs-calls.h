@@ -7,17 +7,26 @@
 #include <sys/ioctl.h>
 
 enum homefs_action {
-	/* The caller keeps the record of the failed write, so the server forgets it. */
-	HOMEFS_TAKE_UNSAVED = 1,
+	/* The job's tasks are gone, so the server forgets the job after this answer. That also ends its fence. */
+	HOMEFS_FORGET = 1,
 	/*
 	 * This copy of the job goes on, so its locks are no longer shared with another server. The call fails with
 	 * EAGAIN while the server still waits for one of them.
 	 */
 	HOMEFS_OWN_LOCKS = 2,
+	/* The same as HOMEFS_FORGET, unless the job has mappable files. The caller flushes those and asks again. */
+	HOMEFS_FORGET_IF_FLUSHED = 4,
 };
 
-/* The error of a job whose mapped page has also changed at home, when its host no longer had the page's old bytes. */
-enum { HOMEFS_PAGE_CONFLICT = ENOTUNIQ };
+/* The errors of a job that no file system has caused. */
+enum {
+	/* Its mapped page has also changed at home, when its host no longer had the page's old bytes. */
+	HOMEFS_PAGE_CONFLICT = ENOTUNIQ,
+	/* Another member writes the same LMDB database. */
+	HOMEFS_DATABASE_CONFLICT = EREMCHG,
+	/* Home has given up this job, or one with which it shares mapped pages. */
+	HOMEFS_GIVEN_UP = EOWNERDEAD,
+};
 
 struct homefs_job {
 	/* The job's id, or 0 for the caller's own job. The other fields are the answer. */
@@ -27,6 +36,18 @@ struct homefs_job {
 	/* The errno and the file of the first write that failed after it was acknowledged. */
 	uint32_t error;
 	char path[1004];
+};
+
+/* What the server must know about a job in case a write of it fails. */
+struct homefs_introduction {
+	/* The id, and for a restored job the `error` and `path` that its last server has reported. */
+	struct homefs_job job;
+	/* The inode number of its stderr, or 0. */
+	uint64_t stderr_inode;
+	/* For a restored job: when it started, in milliseconds on home's wall clock. Otherwise it is 0. */
+	uint64_t started_ms;
+	/* Its $TMPDIR. An empty one stands for /tmp. */
+	char temporary[512];
 };
 
 enum homefs_owner { HOMEFS_PROCESS, HOMEFS_OPEN_FILE, HOMEFS_FLOCK };
@@ -73,11 +94,13 @@ struct homefs_mapped_lock {
 #define HOMEFS_ADOPT _IOWR('p', 0xf2, struct homefs_adoption)
 /* Each open file of the job counts as a mapping, unless this caller has made one of these calls through it. */
 #define HOMEFS_LOCK_MAPPED _IOWR('p', 0xf3, struct homefs_mapped_lock)
+#define HOMEFS_INTRODUCE _IOWR('p', 0xf4, struct homefs_introduction)
 
 static inline int is_homefs_call(uint32_t command)
 {
 	return command == (uint32_t)HOMEFS_JOB || command == (uint32_t)HOMEFS_LIST_LOCK ||
-	       command == (uint32_t)HOMEFS_ADOPT || command == (uint32_t)HOMEFS_LOCK_MAPPED;
+	       command == (uint32_t)HOMEFS_ADOPT || command == (uint32_t)HOMEFS_LOCK_MAPPED ||
+	       command == (uint32_t)HOMEFS_INTRODUCE;
 }
 
 /* FUSE does not tell OFD locks from POSIX locks. An F_OFD_GETLK of this byte shows the server the open file's id. */

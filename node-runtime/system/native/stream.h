@@ -38,16 +38,12 @@ enum stream_type {
 	STREAM_BYE = 'B',    /* everything has arrived, so the shim may exit */
 	STREAM_REWIND = 'Z', /* before the hello: the job was resumed, so the tunnel begins anew */
 	STREAM_QUIET = 'Q',  /* from root on the host: the shim closes all its connections */
-	/*
-	 * From root on the host: arg is the errno of a write that home refused, which EXITED then reports. The shim sends
-	 * it to the deputy before EXITED, with the file's path, if it knows that.
-	 */
-	STREAM_UNSAVED = 'U',
 	/* Shim to deputy. */
 	STREAM_STOPPED = 'T', /* arg is the signal that stopped the program, or 0 if it continued */
+	STREAM_UNSAVED = 'U', /* before EXITED: arg is the errno of a write that home refused, and the payload its path */
 	STREAM_MODE = 'R',    /* arg is the terminal mode, as stream_mode bits */
 	/*
-	 * arg is the errno of a write that home refused, or 0. offset is the wait status. The payload has an i64le each
+	 * arg is 0, or from earlier releases the errno of a refused write. offset is the wait status. The payload has an i64le each
 	 * for descriptors 0, 1 and 2 and for the channels from CHANNEL_EXTRA on: a regular file's offset, or else -1.
 	 * Two u64le follow, except from earlier releases: the CPU time in ms, and the highest resident size in kB.
 	 */

@@ -44,23 +44,40 @@ async function fullDisk(): Promise<AsyncDisposable> {
 }
 
 test.serial(
-  "a job whose write failed on home's full disk ends with 1 and does not move, unlike its neighbour",
+  "a job whose write failed on home's full disk ends with 1 also after a move, unlike its neighbour",
   async (t) => {
     await using _ = await fullDisk();
     const wait = 'until [ -e ends ]; do sleep 0.5; done';
-    const job = asAlice(`plumpos run --on n1 -- sh -c 'echo words >disk/note; touch wrote; ${wait}'`);
-    await untilCreated(lab, 'wrote', job);
+    const job = asAlice(`plumpos run --on n1 -- sh -c 'echo words >disk/note; ${wait}; touch done; true'`);
+    await untilCreated(lab, 'disk/note', job);
     const { pid = 0 } = (await onlyJob(lab, 60)) ?? {};
     const other = await asAlice("plumpos run --on n1 -- sh -c 'echo words >elsewhere'");
     const move = await migrate(lab, pid, 'n2');
     await asAlice('touch ends');
     const { status, stderr } = await job;
     t.deepEqual([other.status, other.stderr], [0, '']);
-    t.regex(move.stderr, /its home has refused a write/);
+    t.is(move.status, 0, move.stderr);
+    t.not((await asAlice('ls done')).status, 0);
     t.regex(stderr, UNSAVED);
     t.is(status, 1);
   },
 );
+
+test.serial('a host that has rested sees the new files at the top of a FAT stick', async (t) => {
+  // A boot sector for 1 MB with two FATs of 6 sectors.
+  const format = `import struct, sys
+boot = b'\\xeb<\\x90mkfs.fat' + struct.pack('<HBHBHHBHHH', 512, 1, 1, 2, 512, 2048, 0xf8, 6, 32, 2)
+fat = b'\\xf8\\xff\\xff'.ljust(3072, b'\\0')
+sys.stdout.buffer.write((boot.ljust(510, b'\\0') + b'\\x55\\xaa' + 2 * fat).ljust(1 << 20, b'\\0'))`;
+  const mount = 'modprobe loop; mkdir /stick; mount -o loop,uid=alice /root/fat /stick; plumpos ctl set linger 1';
+  await lab.on('head', 'sh', '-ec', `python3 -c "$0" >/root/fat; ${mount}`, format);
+  t.teardown(() => lab.on('head', 'sh', '-c', 'plumpos ctl set linger 30; umount -l /stick'));
+  const list = async () => (await asAlice("plumpos run --on n1 -- sh -c 'echo /stick/*.csv'")).stdout;
+  await asAlice('touch /stick/a.csv');
+  t.is(await list(), '/stick/a.csv\n');
+  await asAlice('sleep 10; touch /stick/b.csv');
+  t.is(await list(), '/stick/a.csv /stick/b.csv\n');
+});
 
 test.serial("a migrating job keeps its files on home's other disks and tmpfs mounts", async (t) => {
   await disksForHome(lab);

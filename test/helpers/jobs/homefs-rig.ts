@@ -63,10 +63,10 @@ export class HomefsRig implements AsyncDisposable {
     return rig;
   }
 
-  /** Makes `home` an ext4 file system. Call it before a host is added. */
-  async useExt4(): Promise<void> {
+  /** Makes `home` an ext4 file system. Call it before a host is added. Inodes of 128 bytes have no time of birth. */
+  async useExt4(inodeBytes = 256): Promise<void> {
     if (!existsSync('/dev/loop-control')) await runCommand('modprobe', ['loop']);
-    await this.asRoot(`truncate -s 1G home/disk; mkfs.ext4 -q -O ^has_journal -E root_owner=${USER}:${USER} home/disk
+    await this.asRoot(`truncate -s 1G home/disk; mkfs.ext4 -q -I ${inodeBytes} -O ^has_journal -E root_owner=${USER}:${USER} home/disk
       mount -o loop home/disk home`);
   }
 

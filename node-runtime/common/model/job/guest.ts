@@ -127,6 +127,15 @@ export const decodeFileParts = list(
 );
 export type FileParts = Decoded<typeof decodeFileParts>;
 
+export const MAX_KILLED_TASKS = 4096;
+export const decodeSignalEffects = object({
+  /** The first of the signals that the program neither handles, ignores nor blocks, and that ends it. */
+  fatal: optional(integer(1, 64)),
+  /** The host's thread IDs of the tasks that have got such a signal, and only wait for home's files. */
+  killedTasks: list(integer(1), MAX_KILLED_TASKS),
+});
+export type SignalEffects = Decoded<typeof decodeSignalEffects>;
+
 /** The source's report of a dump. The target checks the restored job against it. */
 export const decodeDumpRecord = object({
   quiet: decodeQuiesceRecord,
@@ -137,6 +146,8 @@ export const decodeDumpRecord = object({
   files: optional(list(decodeHeldFile)),
   /** The locks in homefs, which are not in the images. */
   homeLocks: optional(list(lock)),
+  /** The first write that has failed at home. The target's file server goes on fencing the job. */
+  unsaved: optional(object({ errno: integer(1, 255), path: text({ max: 1024 }) })),
   /** The temporary files of which a checkpoint has copies, which stand in for them if they are deleted. */
   spares: optional(list(bytes(4096))),
   /** The members on which the processes with these stack addresses made their last exec, for /mfs/lastexec. */

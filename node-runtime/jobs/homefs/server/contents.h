@@ -1,11 +1,9 @@
-/* The operations on the contents of open files. */
+/* The operations that read or sync the contents of open files. */
 #ifndef HOMEFS_CONTENTS_H
 #define HOMEFS_CONTENTS_H
 
 #include "request.h"
 
-operation contents_read, contents_read_again, contents_write, contents_copy, contents_sync, contents_allocate,
-	contents_seek;
-operation contents_merge, contents_fetch;
+operation contents_read, contents_read_again, contents_fetch, contents_sync, contents_seek;
 
 #endif

@@ -1,6 +1,7 @@
 /* Reads a file's identity and attributes. */
 #define _GNU_SOURCE
 #include "file-state.h"
+#include "../extents.h"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -13,6 +14,14 @@
 /* stdio sizes its buffers by this, and each write is a request. */
 enum { BLOCK_SIZE_HINT = 64 * 1024 };
 
+static uint64_t hash_target(int directory, const char *name)
+{
+	char target[PATH_MAX];
+	ssize_t length = readlinkat(directory, name, target, sizeof target);
+
+	return length < 0 ? 0 : extents_hash(target, (size_t)length);
+}
+
 int file_state_at(int directory, const char *name, struct file_state *state)
 {
 	struct extended_stat in;
@@ -20,7 +29,8 @@ int file_state_at(int directory, const char *name, struct file_state *state)
 	if (extended_stat(directory, name, flags, BASIC_FIELDS | BIRTH_FIELD, &in) < 0)
 		return -1;
 	uint64_t birth = in.mask & BIRTH_FIELD ? in.born.seconds * 1000000000 + in.born.nanoseconds : 0;
-	state->identity = (struct identity){ (uint64_t)in.major << 32 | in.minor, in.inode, birth, in.mode & S_IFMT };
+	state->identity = (struct identity){ (uint64_t)in.major << 32 | in.minor, in.inode, birth, in.mode & S_IFMT,
+		                             S_ISLNK(in.mode) ? hash_target(directory, name) : 0 };
 	state->attributes = (struct fuse_attr){
 		.ino = in.inode,
 		.size = in.size,

@@ -18,6 +18,8 @@ static inline const char *fd_path(char *buffer, int fd)
 /* The time of birth tells a file from an earlier one with the same inode number. It is 0 if it is not recorded. */
 struct identity {
 	uint64_t device, inode, birth, type;
+	/* The hash of a symbolic link's target, which the host's kernel keeps for as long as it knows the node. */
+	uint64_t target;
 };
 
 struct file_state {

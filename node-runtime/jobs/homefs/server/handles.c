@@ -13,8 +13,10 @@
 #include "cache/lifetimes.h"
 #include "cache/paths.h"
 #include "cache/programs.h"
+#include "cache/proofs.h"
 #include "covered.h"
 #include "entries.h"
+#include "native/clock.h"
 #include "protection.h"
 #include "traffic.h"
 #include "volumes.h"
@@ -55,18 +57,35 @@ unsigned handles_count_mappable(uint32_t job)
 	return count;
 }
 
+uint64_t handle_id(const struct handle *handle)
+{
+	return (uint64_t)(handle - handles);
+}
+
+void handles_give_up(uint32_t job)
+{
+	for (struct handle *each = handles; each < handles + next_id; each++)
+		if (each->job == job && each->access != O_RDONLY) {
+			each->is_given_up = 1;
+			each->error = EIO;
+		}
+}
+
 static int is_full(void)
 {
 	return free_count == 0 && next_id == MAX_HANDLES;
 }
 
 /* The kernel splits a write that goes through its cache, and another member's append could fall between the parts. */
-static struct handle *add_handle(const struct request *request, int fd, uint32_t flags, struct fuse_open_out *out)
+static struct handle *add_handle(struct request *request, int fd, uint32_t flags, struct fuse_open_out *out)
 {
 	struct node *node = request->subject;
 	unsigned id = free_count > 0 ? free_ids[--free_count] : next_id++;
 	int access = flags & O_RDWR ? O_RDWR : flags & O_WRONLY ? O_WRONLY : O_RDONLY;
 	handles[id] = (struct handle){ node, fd, access, (flags & O_APPEND) != 0, .job = request->head->gid };
+	handles[id].opened_by = request->head->pid;
+	handles[id].opened_at = monotonic_ms();
+	request->opened = &handles[id];
 	node->opened[access]++;
 	node->is_precious |= node->cache->is_system;
 	node_hold(node);
@@ -80,10 +99,12 @@ void handle_close(struct handle *handle)
 {
 	struct node *node = handle->node;
 	close(handle->fd);
+	if (handle->access != O_WRONLY)
+		proofs_note_use(node, handle->opened_at);
 	node->opened[handle->access]--;
 	*handle = (struct handle){ 0 };
 	free_ids[free_count++] = (uint16_t)(handle - handles);
-	changes_read(node);
+	changes_read_close(node);
 	node_release(node);
 }
 
@@ -122,7 +143,7 @@ static void note_truncation(struct node *node)
 static int can_cache_listing(struct node *node)
 {
 	struct file_state state;
-	return volumes[node->volume].is_local && node_state(node, &state) == 0 &&
+	return volumes[node->volume].has_reliable_times && node_state(node, &state) == 0 &&
 	       is_older((int64_t)state.attributes.ctime, TIMESTAMP_STEP_S);
 }
 
@@ -155,6 +176,8 @@ int handles_open(struct request *request)
 	else
 		handle->caches = can_cache_listing(node);
 	out->open_flags |= FOPEN_KEEP_CACHE | (handle->caches ? FOPEN_CACHE_DIR : 0);
+	if (handle->access != O_WRONLY)
+		proofs_note_open(node, handle->job);
 	return freshness_ensure(node, &request->ticket, out, handle->access != O_WRONLY);
 }
 

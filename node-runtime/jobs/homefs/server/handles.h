@@ -9,10 +9,15 @@ struct handle {
 	int fd;
 	/* `access` is O_RDONLY, O_WRONLY or O_RDWR. `caches` is for a directory. */
 	int access, appends, caches;
-	/* The job that has opened the file. */
-	uint32_t job;
+	/* The job and the task that have opened the file, and the time of that on the monotonic clock. */
+	uint32_t job, opened_by;
+	long long opened_at;
 	/* The errno of a write that the host had already acknowledged. Every later write, close and fsync gets it. */
 	int error;
+	/* Home has given up its job. */
+	uint8_t is_given_up;
+	/* It belongs to an LMDB database that another member has written since the open. */
+	uint8_t is_outdated;
 	/* Its open has created the file. */
 	uint8_t has_created;
 	/* It belongs to a mapping that keeps locks (mapped-locks.h). */
@@ -33,6 +38,9 @@ struct handle *handles_next(const struct node *node, struct handle *previous);
 struct handle *handles_next_mappable(const struct node *node, struct handle *previous);
 
 unsigned handles_count_mappable(uint32_t job);
+uint64_t handle_id(const struct handle *handle);
+/* Makes the job's writes fail for as long as its handles are open. */
+void handles_give_up(uint32_t job);
 
 /* This may free the node. */
 void handle_close(struct handle *handle);

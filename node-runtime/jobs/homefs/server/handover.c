@@ -9,6 +9,7 @@
 #include "../process.h"
 #include "cache/host-cache.h"
 #include "holders.h"
+#include "lmdb.h"
 #include "loans.h"
 #include "mapped-locks.h"
 #include "ranges.h"
@@ -44,6 +45,8 @@ int handover_list(struct node *node, uint64_t handle, struct homefs_lock *lock, 
 		struct holder *holder = LIST_ITEM(link, struct holder, link);
 		if (lock->job == 0 ? holder->handle != handle : holder->job != lock->job)
 			continue;
+		if (lmdb_pins_job(node, holder->job))
+			return -EBUSY;
 		LIST_EACH (each, &holder->ranges)
 			if (index++ == lock->index) {
 				describe(holder, &LIST_ITEM(each, struct range, link)->lock, lock);

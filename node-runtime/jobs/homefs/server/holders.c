@@ -30,7 +30,7 @@ static enum holder_kind kind_of(const struct fuse_lk_in *in)
 	return in->lk_flags & FUSE_LK_FLOCK ? HOLDS_FLOCK : HOLDS_RANGES;
 }
 
-static struct holder *find(const struct node *node, enum holder_kind kind, uint64_t owner)
+struct holder *holders_find(const struct node *node, enum holder_kind kind, uint64_t owner)
 {
 	LIST_EACH (link, &node->lock_holders) {
 		struct holder *holder = LIST_ITEM(link, struct holder, link);
@@ -125,7 +125,7 @@ int holders_is_database_byte(const struct node *node, const struct fuse_lk_in *i
 
 int holders_have_database(const struct node *node)
 {
-	return find(node, HOLDS_DATABASE, 0) != NULL;
+	return holders_find(node, HOLDS_DATABASE, 0) != NULL;
 }
 
 /* The strongest lock on DATABASE_BYTE that a process of this host has, apart from `except`. */
@@ -147,7 +147,7 @@ static int conflicts(uint32_t held, uint32_t wanted)
 
 static void release_unused_database(struct node *node)
 {
-	struct holder *database = find(node, HOLDS_DATABASE, 0);
+	struct holder *database = holders_find(node, HOLDS_DATABASE, 0);
 	if (database == NULL || strongest_database_lock(node, NULL) != F_UNLCK)
 		return;
 	holder_drop(node, database);
@@ -158,7 +158,7 @@ static int set_database_lock(struct node *node, struct holder *holder, const str
 	struct flock exclusive = { .l_type = F_WRLCK, .l_start = DATABASE_BYTE, .l_len = 1 };
 	if (conflicts(strongest_database_lock(node, holder), in->lk.type))
 		return -EAGAIN;
-	struct holder *database = find(node, HOLDS_DATABASE, 0);
+	struct holder *database = holders_find(node, HOLDS_DATABASE, 0);
 	if (database == NULL && (database = add(node, HOLDS_DATABASE, 0, in->fh)) == NULL)
 		return -errno;
 	int result = checked(fcntl(database->fd, F_OFD_SETLK, &exclusive));
@@ -209,7 +209,7 @@ static int change_lock(struct holder *holder, const struct fuse_file_lock *lock)
 int holders_set(struct node *node, const struct fuse_lk_in *in, uint32_t job)
 {
 	const struct fuse_file_lock *lock = &in->lk;
-	struct holder *holder = find(node, kind_of(in), in->owner);
+	struct holder *holder = holders_find(node, kind_of(in), in->owner);
 	if ((lock->type != F_RDLCK && lock->type != F_WRLCK && lock->type != F_UNLCK) || lock->start > lock->end ||
 	    lock->end > INT64_MAX)
 		return -EINVAL;
@@ -248,7 +248,7 @@ static uint32_t pid_with(const struct node *node, const struct holder *except, c
 
 int holders_test(struct node *node, const struct fuse_lk_in *in, struct fuse_file_lock *conflict)
 {
-	struct holder *holder = find(node, HOLDS_RANGES, in->owner);
+	struct holder *holder = holders_find(node, HOLDS_RANGES, in->owner);
 	struct flock range = range_of(&in->lk);
 	if (holder != NULL && in->lk.start == HOMEFS_OPEN_FILE_PROBE)
 		holder->is_open_file = 1;
@@ -271,9 +271,19 @@ int holders_test(struct node *node, const struct fuse_lk_in *in, struct fuse_fil
 
 void holders_drop_owner(struct node *node, uint64_t owner)
 {
-	struct holder *holder = find(node, HOLDS_RANGES, owner);
+	struct holder *holder = holders_find(node, HOLDS_RANGES, owner);
 	if (holder != NULL)
 		holder_drop(node, holder);
+	release_unused_database(node);
+}
+
+void holders_drop_job(struct node *node, uint32_t job)
+{
+	LIST_EACH (link, &node->lock_holders) {
+		struct holder *holder = LIST_ITEM(link, struct holder, link);
+		if (holder->kind != HOLDS_DATABASE && holder->job == job)
+			holder_drop(node, holder);
+	}
 	release_unused_database(node);
 }
 

@@ -50,6 +50,8 @@ struct holder *holders_add(struct node *node, enum holder_kind kind, uint64_t ow
 int holder_lock(const struct holder *holder, const struct fuse_file_lock *lock, int waits);
 
 void holder_drop(struct node *node, struct holder *holder);
+/* Returns NULL if the owner has no holder of this kind. */
+struct holder *holders_find(const struct node *node, enum holder_kind kind, uint64_t owner);
 
 /* Finds a lock that conflicts with this one. Returns 0 or a negative errno. */
 int holders_test(struct node *node, const struct fuse_lk_in *in, struct fuse_file_lock *conflict);
@@ -60,6 +62,8 @@ void holders_drop_owner(struct node *node, uint64_t owner);
 /* Releases the locks that were set through a handle that is now closed. */
 void holders_drop_handle(struct node *node, uint64_t handle);
 
+/* Releases the locks of a job that home has given up. */
+void holders_drop_job(struct node *node, uint32_t job);
 /* Whether this host has the node to itself as the shared memory of a SQLite database in WAL mode. */
 int holders_have_database(const struct node *node);
 

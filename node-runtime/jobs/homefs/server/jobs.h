@@ -1,13 +1,9 @@
-/* What the server knows about each job on its host, and the shim's calls for it. */
+/* The shim's calls for the jobs on the server's host. */
 #ifndef HOMEFS_JOBS_H
 #define HOMEFS_JOBS_H
 
-#include "handles.h"
+#include "request.h"
 
 operation jobs_call;
-
-/* Records that a write to the node has failed after the job took it for done, or with ETXTBSY that it was overwritten.
- */
-void jobs_note_unsaved(uint32_t job, const struct node *node, int error);
 
 #endif

@@ -1,6 +1,7 @@
 /* The requests for locks. A wait polls, so that it needs no thread and can be interrupted at any time. */
 #define _GNU_SOURCE
 #include "locks.h"
+#include "../wire.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,9 +14,11 @@
 #include "cache/changes.h"
 #include "cache/freshness.h"
 #include "cache/installed.h"
+#include "fence.h"
 #include "first-lock.h"
 #include "handles.h"
 #include "holders.h"
+#include "lmdb.h"
 #include "mapped-locks.h"
 #include "native/clock.h"
 
@@ -73,6 +76,10 @@ static int error_of(const struct node *node, uint64_t id)
 /* Returns the result, or WAITS. */
 static int attempt(struct node *node, struct waiter *waiter, int is_first)
 {
+	if (waiter->in.lk.type != F_UNLCK && fence_has_given_up(waiter->job))
+		return -EIO;
+	if (lmdb_delays_lock(node, &waiter->in, is_first))
+		return WAITS;
 	enum first_lock_role role = waiter->blocks ? FIRST_LOCK_NONE : first_lock_role(node, &waiter->in, waiter->job);
 	if (role == FIRST_LOCK_RIVAL && !(is_first && first_lock_is_taken(node, waiter->in.lk.type)))
 		return WAITS;
@@ -109,7 +116,8 @@ static void answer_waiter(size_t index, int result)
 int locks_retry(void)
 {
 	if (waiter_count > 0 && time_until(retry_at) == 0) {
-		for (size_t i = 0; i < waiter_count;) {
+		/* An absent host would keep the lock from everybody else, and could not use it. */
+		for (size_t i = wire_is_up() && !fence_holds_host ? 0 : waiter_count; i < waiter_count;) {
 			struct waiter *waiter = &waiters[i];
 			struct node *node = node_at(waiter->ticket.volume, waiter->node);
 			int result = node == NULL ? -ESTALE : attempt(node, waiter, 0);
@@ -156,7 +164,7 @@ int locks_flush(struct request *request)
 {
 	const struct fuse_flush_in *in = request->body;
 	holders_drop_owner(request->node, in->lock_owner);
-	changes_read(request->node);
+	changes_read_close(request->node);
 	retry_soon();
 	return error_of(request->node, in->fh);
 }

@@ -24,6 +24,8 @@ struct request {
 	uint8_t flags;
 	/* See `node` in struct frame. */
 	uint32_t applied_serial;
+	/* The number of the server's frames that the client had received when it sent this. */
+	uint64_t seen_frames;
 	const struct fuse_in_header *head;
 	/* The operation's struct, the strings that follow it, and the bytes after those. */
 	const void *body;
@@ -34,6 +36,8 @@ struct request {
 	int fd;
 	/* The node whose rights the reply carries. It is `node` unless the operation changes it. */
 	struct node *subject;
+	/* The handle that the operation has opened, or NULL. */
+	struct handle *opened;
 	/* Space for MAX_REPLY bytes. */
 	void *out;
 };

@@ -20,11 +20,14 @@
 #include "cache/rest.h"
 #include "cache/watches.h"
 #include "dispatch.h"
+#include "fence.h"
+#include "job-records.h"
 #include "loans.h"
 #include "locks.h"
 #include "traffic.h"
 #include "volumes.h"
 #include "workers.h"
+#include "writes.h"
 
 /* Enough for all handles, their locks and the nodes that stay open. */
 enum { MAX_DESCRIPTORS = 4 * MAX_HANDLES };
@@ -61,18 +64,36 @@ static int add_volume(const struct control_message *message, int root)
 	return error;
 }
 
+static int restrict_jobs(int words)
+{
+	int error = fence_restrict(words);
+
+	return error == 0 && writes_copy_for_lost_job() ? EBUSY : error;
+}
+
+static int rest(void)
+{
+	int error = rest_begin();
+
+	if (error == 0)
+		job_records_forget_all();
+	return error;
+}
+
 static int obey(const struct control_message *message, int *fd)
 {
 	int given = *fd;
 	*fd = -1;
 	if (message->type == CONTROL_ADD_VOLUME)
 		return add_volume(message, given);
-	int error = message->type == CONTROL_DECLARE ? installed_declare(given) : 0;
-	close(given);
-	if (message->type == CONTROL_DECLARE)
+	if (message->type == CONTROL_DECLARE || message->type == CONTROL_RESTRICT) {
+		int error = message->type == CONTROL_DECLARE ? installed_declare(given) : restrict_jobs(given);
+		close(given);
 		return error;
+	}
+	close(given);
 	if (message->type == CONTROL_REST)
-		return rest_begin();
+		return rest();
 	if (message->type == CONTROL_LIST_WAITS)
 		return (*fd = locks_list_waits()) < 0 ? errno : 0;
 	if (message->type == CONTROL_WAKE) {
@@ -121,6 +142,8 @@ void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host,
 		/* The host may have restarted, and its next client needs a new server. */
 		if (is_resting && fds[POLL_WIRE].fd < 0)
 			die("the idle host is gone");
+		if (fence_holds_host)
+			fds[POLL_WIRE].fd = -1;
 		fds[POLL_CHANGES] = (struct pollfd){ watches_fd, POLLIN, 0 };
 		fds[POLL_NEWCOMER] = (struct pollfd){ newcomer.fd, POLLIN, 0 };
 		if (poll(fds, POLL_COUNT, timeout_ms) < 0)

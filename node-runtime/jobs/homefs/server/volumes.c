@@ -14,7 +14,7 @@
 struct volume volumes[MAX_VOLUMES];
 
 /* The magic numbers of statfs(2). */
-static const uint32_t LOCAL_TYPES[] = {
+static const uint32_t RELIABLE_TYPES[] = {
 	0xef53,     /* ext2, ext3, ext4 */
 	0x58465342, /* xfs */
 	0x9123683e, /* btrfs */
@@ -25,12 +25,16 @@ static const uint32_t LOCAL_TYPES[] = {
 	0x2fc12fc1, /* zfs */
 	0x01021994, /* tmpfs */
 	0x794c7630, /* overlay */
-	0x4d44,     /* vfat */
-	0x2011bab0, /* exfat */
-	0x7366746e, /* ntfs3 */
 	0x73717368, /* squashfs */
 	0xe0f5e1e2, /* erofs */
 	0x9660,     /* iso9660 */
+	0,
+};
+/* These are local too, but their times do not show every change. */
+static const uint32_t FOREIGN_TYPES[] = {
+	0x4d44,     /* vfat */
+	0x2011bab0, /* exfat */
+	0x7366746e, /* ntfs3 */
 	0x15013346, /* udf */
 	0,
 };
@@ -71,7 +75,7 @@ static int refusal(unsigned volume, int root)
 {
 	if (volumes[volume].path != NULL)
 		return EEXIST;
-	if (!has_type(root, LOCAL_TYPES) && !has_type(root, STACKED_TYPES))
+	if (!has_type(root, RELIABLE_TYPES) && !has_type(root, FOREIGN_TYPES) && !has_type(root, STACKED_TYPES))
 		return EMEDIUMTYPE;
 	return is_mounted_at(root, "/dev") || is_mounted_at(root, "/run") ? EXDEV : 0;
 }
@@ -87,7 +91,8 @@ int volume_add(unsigned volume, int root, unsigned mount_id, const char *path)
 		close(root);
 		return error;
 	}
-	volumes[volume].is_local = (uint8_t)has_type(root, LOCAL_TYPES);
+	volumes[volume].has_reliable_times = (uint8_t)has_type(root, RELIABLE_TYPES);
+	volumes[volume].is_local = volumes[volume].has_reliable_times || has_type(root, FOREIGN_TYPES);
 	volumes[volume].dates_mapped_writes = (uint8_t)has_type(root, DATING_TYPES);
 	volumes[volume].is_ext4 = (uint8_t)has_type(root, EXT4_TYPES);
 	return 0;

@@ -9,6 +9,8 @@ struct volume {
 	char *path;
 	/* inotify misses the changes that are made behind a FUSE or network mount. */
 	uint8_t is_local;
+	/* Each change of a file or a directory changes its ctime. FAT's top directory, for example, has no times. */
+	uint8_t has_reliable_times;
 	/* The first write to a clean page of a mapping changes the file's times. */
 	uint8_t dates_mapped_writes;
 	/* The positions in most of its directories are hashes of 63 bits. */

@@ -14,6 +14,7 @@
 #include "../server/entries.h"
 #include "../server/handles.h"
 #include "../server/locks.h"
+#include "../server/writes.h"
 #include "listing.h"
 #include "share-nodes.h"
 #include "share-protection.h"
@@ -169,8 +170,8 @@ static int list(const struct task *task, struct file *file)
 static int use_file(struct task *task, struct file *file)
 {
 	static operation *const operations[] = {
-		[FUSE_READ] = contents_read,     [FUSE_WRITE] = contents_write, [FUSE_FSYNC] = contents_sync,
-		[FUSE_FSYNCDIR] = contents_sync, [FUSE_FLUSH] = locks_flush,    [FUSE_GETLK] = locks_test,
+		[FUSE_READ] = contents_read,     [FUSE_WRITE] = writes_store, [FUSE_FSYNC] = contents_sync,
+		[FUSE_FSYNCDIR] = contents_sync, [FUSE_FLUSH] = locks_flush,  [FUSE_GETLK] = locks_test,
 		[FUSE_SETLK] = locks_set,        [FUSE_SETLKW] = locks_set,
 	};
 	uint32_t opcode = task->call.opcode;

@@ -1,8 +1,6 @@
 // Flushes a guest's writes to its home, before a migration or before the guest is killed.
-import { connect } from 'node:net';
 import { sleep } from '../../../common/base/clock.ts';
 import { PlumpError } from '../../../common/base/errors.ts';
-import { encodeJobFrame } from '../../job/wire/frame.ts';
 import { runShim } from '../../../system/linux/process/shim.ts';
 import type { DumpRecord } from '../../../common/model/job/guest.ts';
 import { clientDirectory } from '../core/job-mounts.ts';
@@ -17,27 +15,24 @@ const FINAL_FLUSH_TIMEOUT_MS = 5000;
  * Ends the `dump` step: the job's writes must reach home before the target opens the files.
  * @param pids the stopped tasks, whose locks in homefs are returned
  */
-export async function flushGuest(guest: Guest, pids: readonly number[] = []): Promise<Pick<DumpRecord, 'homeLocks'>> {
-  const { ref, spec } = guest;
+export async function flushGuest(
+  { ref, spec }: Guest,
+  pids: readonly number[] = [],
+): Promise<Pick<DumpRecord, 'homeLocks' | 'unsaved'>> {
   if (spec.files === undefined) return {};
   const args = ['settle', ref.id, clientDirectory(ref.home, spec.files), ...pids.map(String)];
   const { status, out, err } = await runShim({ args, timeoutMs: FLUSH_TIMEOUT_MS });
-  const unsaved = /^unsaved (\d+)/.exec(out)?.[1];
-  if (status === 0 && unsaved === undefined) return { homeLocks: parseLocks(out) };
-  if (unsaved !== undefined) await reportUnsaved(guest, Number(unsaved));
-  const reason = unsaved === undefined ? err.trim() || 'its home does not answer' : 'its home has refused a write';
-  throw new PlumpError('PLUMP_REFUSED', `the job cannot leave its host: ${reason}`);
+  if (status !== 0)
+    throw new PlumpError('PLUMP_REFUSED', `the job cannot leave its host: ${err.trim() || 'its home does not answer'}`);
+  const [line = '', errno, path = ''] = /^unsaved (\d+) ([^\n]*)/.exec(out) ?? [];
+  const homeLocks = parseLocks(out.slice(line.length));
+  return { homeLocks, ...(errno !== undefined && { unsaved: { errno: Number(errno), path } }) };
 }
 
-/**
- * Tells the shim that writes were lost. The target has another server, which does not know that.
- * The shim reads the message when the job resumes, keeps it across later migrations and reports it when the job ends.
- */
-function reportUnsaved({ paths }: Guest, errno: number): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const stream = connect(paths.socket).on('error', reject);
-    stream.resume().end(encodeJobFrame('unsaved', { arg: errno }), resolve);
-  });
+/** Waits for the last writes of a killed job, and makes home's server forget whether one has failed. */
+export async function forgetKilled({ ref, spec }: Guest): Promise<void> {
+  if (spec.files === undefined) return;
+  await runShim({ args: ['forget', ref.id, clientDirectory(ref.home, spec.files)], timeoutMs: FLUSH_TIMEOUT_MS });
 }
 
 /**

@@ -62,6 +62,9 @@ export async function dumpGuest(guest: Guest, options: DumpOptions): Promise<Dum
   // The flush mostly waits for home.
   const flushing = flushGuest(guest, guest.cgroup.pids());
   const [locks, images] = await settleBoth(flushing, completeImages(guest, memoryBytes, completions));
+  // Such a checkpoint could only lead to a failure, and would replace a good one.
+  if (isCheckpoint && locks.unsaved !== undefined)
+    throw new PlumpError('PLUMP_REFUSED', 'the job cannot be saved: its home has refused a write');
   const dump = isCheckpoint ? await withSpares(guest, { ...images, ...locks }) : { ...images, ...locks };
   // A task that is frozen first would not take its pending SIGSTOP.
   await untilStopped(guest);

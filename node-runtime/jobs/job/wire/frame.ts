@@ -28,7 +28,6 @@ const TYPES = {
   /** To the shim, from root on its host: close all connections. */
   quiet: 0x51,
   /** To the shim, from root on its host. `arg` is the errno of a write that home refused, to be reported at exit. */
-  unsaved: 0x55,
   /** To the deputy. `arg` is the signal that stopped the program, or 0 if it has continued. */
   stopped: 0x54,
   /** To the deputy. `arg` has the terminal mode bits: 1 waiting for input, 2 non-canonical, 4 no echo, 8 ^C is data. */

@@ -71,6 +71,22 @@ test.serial(
   },
 );
 
+test.serial('brief opens of a large kept file share a comparison, and then its cache is dropped', async (t) => {
+  const MB = 1024;
+  await rig.asRoot(`mkdir large; mount -t tmpfs -o uid=1000 large large; truncate -s ${MB}M large/input`);
+  const { server } = await rig.addHost({ kept: 'large' }, { role: 'alone' });
+  const readMB = () => Number(/^rchar: (\d+)/.exec(readFileSync(`/proc/${server.pid}/io`, 'latin1'))[1]) / 2 ** 20;
+  const comparisonsFor = async (script) => {
+    await rig.sh('cat kept/input >/dev/null');
+    const before = readMB();
+    t.is(await rig.sh(script), '');
+    return Math.round((readMB() - before) / MB);
+  };
+  const open = 'python3 -c "import os; [os.close(os.open(\'kept/input\', 0)) for _ in range(8)]"';
+  t.true((await comparisonsFor(open)) <= 3);
+  t.true((await comparisonsFor('exec 3<kept/input; for n in 1 2 3 4 5 6 7 8; do : <kept/input & done; wait')) <= 4);
+});
+
 test.serial('a resting host opens nothing, keeps its files, and later sees their changes', async (t) => {
   await rig.asRoot(`mkdir tools; mount -t tmpfs -o mode=755 tools tools; cd tools; mkdir d user
     for f in same changed replaced group user/own user/edited user/closed; do head -c 1M /dev/urandom >$f; done

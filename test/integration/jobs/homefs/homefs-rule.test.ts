@@ -37,6 +37,24 @@ for (const [title, prepare] of Object.entries(CASES))
     await assertRule(t, rig, seed, ['a', 'a', 'b']);
   });
 
+test('stat, link targets and listings become right without an open, also under load and after a rest', async (t) => {
+  t.timeout((seconds + 600) * 1000);
+  const { seed } = startFuzz();
+  await using rig = await HomefsRig.open();
+  await rig.useExt4(128);
+  const { port } = await rig.addHost({ a: 'home' });
+  const run = (round, time) => rig.sh(`python3 fixtures/without-open.py ${seed}.${round}.${time} ${time} home a`);
+  await rig.sh('mkdir home/directory; touch home/log; ln -s run home/link');
+  for (let round = 0; round < 4; round++) {
+    t.is(await run(round, Math.ceil(seconds / 6)), '', `PLUMPOS_SEED=${seed}`);
+    await rig.asRoot(`./homefs rest ${port}`);
+    await run(round, -1);
+    await rig.asRoot(`./homefs wake ${port}`);
+    await rig.sh('stat -f a');
+    t.is(await run(round, 0), '', `PLUMPOS_SEED=${seed}, after a rest`);
+  }
+});
+
 test('the rule also holds on slow links, with holders of blocks that die, hang or lie', async (t) => {
   t.timeout((seconds + 600) * 1000);
   const { seed, random } = startFuzz();

@@ -92,6 +92,27 @@ test.serial('of two jobs on a full disk, the one that lost a write exits with 1 
   t.is(await output(script), `${message}\n1\n0\n1\n2\n`);
 });
 
+test.serial('a job that has lost a write publishes nothing, and removes only what is its own', async (t) => {
+  const job = `mkdir lock $TMPDIR/work; echo $$ >lock/pid; : >empty; seq 1000 | tee $TMPDIR/work/own >made
+    sed -i s/1/2/ $TMPDIR/edited; exec 3>>log; echo lost >../small/cut; exec 4>&2 2>/dev/null
+    mv ../small/cut ../small/result; ln input hard; ln -s input soft; mkdir directory; touch new; echo late >&3
+    (: >input); truncate -s 1 input; chmod 0 input; touch marker; cp input log; rm input marker made $TMPDIR/edited
+    rm -r ../small/cut lock empty $TMPDIR/work; echo words >&4; exit 0`;
+  const script = `mkdir -p fenced/tmp; cd fenced; echo input | tee input >tmp/edited; touch -d @0 marker
+    TMPDIR=$PWD/tmp plumpos run -- sh -c '${job}' 2>err; echo $?
+    echo * tmp/* ../small/*; cat input log; stat -c %Y marker; sed 's/:.*:/:/' err`;
+  const names = 'err input log made marker tmp tmp/edited ../small/big ../small/kept';
+  t.is(await output(script), `1\n${names}\ninput\n0\nwords\nplumpos run: No space left on device\n`);
+});
+
+test.serial('jobs that lose a write before or under a mkdir lock keep no other job from that lock', async (t) => {
+  const job = `[ $0 = 1 ] && echo lost >small/$0; until mkdir lock 2>/dev/null; do sleep 0.02; done
+    [ $0 = 2 ] && echo lost >small/$0; echo $0 >>counted; rmdir lock`;
+  const script = `: >counted; for n in 1 2 3 4; do timeout 60 plumpos run -- sh -c '${job}' $n 2>/dev/null & pids="$pids $!"; done
+    for pid in $pids; do wait $pid; echo $?; done; sort counted | xargs`;
+  t.is(await output(script), '1\n1\n0\n0\n3 4\n');
+});
+
 test.serial('a job keeps its files while the agent restarts, and the next job gets the same client', async (t) => {
   const before = await clientPids();
   const job = output(`plumpos run -- sh -c 'touch waits; until [ -e next ]; do sleep 0.05; done; cat next'`);

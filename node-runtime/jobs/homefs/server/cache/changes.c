@@ -1,6 +1,7 @@
 /* Finds what has changed at home, and invalidates it on the host. See "Caching" in docs/internals/files.md. */
 #define _GNU_SOURCE
 #include "changes.h"
+#include "../volumes.h"
 
 #include <errno.h>
 #include <sys/inotify.h>
@@ -93,6 +94,10 @@ static void apply(const struct inotify_event *event, struct node *node, struct n
 	} else {
 		note_change(node, (event->mask & ~IN_ISDIR) == IN_ATTRIB ? ATTRIBUTES_ONLY : WITH_CONTENTS);
 	}
+	struct file_state state;
+	if (node != own && node->follows_size && node->handle_count > 0 && node_state(node, &state) == 0 &&
+	    state.attributes.size != node->cache->reported_size)
+		invalidate_size(node);
 	int is_mode_of_directory = event->len == 0 && (event->mask & IN_ATTRIB) && S_ISDIR(node->identity.type);
 	if (is_mode_of_directory)
 		check_search_permission(node);
@@ -111,7 +116,8 @@ static void recover_from_overflow(void)
 	}
 }
 
-void changes_read(struct node *own)
+/* Events of the `own` node with no other bits than `own_events` are the host's. */
+static void read_events(struct node *own, uint32_t own_events)
 {
 	static uint64_t buffer[8192];
 	for (ssize_t length; watches_fd >= 0 && (length = read(watches_fd, buffer, sizeof buffer)) > 0;)
@@ -122,8 +128,19 @@ void changes_read(struct node *own)
 				recover_from_overflow();
 			LIST_EACH (link, watches_near(event->wd))
 				if (LIST_ITEM(link, struct node, by_watch)->watch == event->wd)
-					apply(event, LIST_ITEM(link, struct node, by_watch), own);
+					apply(event, LIST_ITEM(link, struct node, by_watch),
+					      event->mask & ~own_events ? NULL : own);
 		}
+}
+
+void changes_read(struct node *own)
+{
+	read_events(own, UINT32_MAX);
+}
+
+void changes_read_close(struct node *node)
+{
+	read_events(node, IN_CLOSE_WRITE);
 }
 
 void changes_gain_watch(struct node *node)
@@ -164,13 +181,16 @@ static void check_unsure(struct node *node)
 		return;
 	follow_lost(node);
 	uint64_t stamp = stamp_of(&state.attributes);
-	int is_recent = !is_older((int64_t)state.attributes.ctime, TIMESTAMP_STEP_S);
+	/* A stamp proves nothing if it is recent, or if it is from a file system such as FAT. */
+	const struct volume *volume = &volumes[node->volume];
+	int is_foreign = volume->is_local && !volume->has_reliable_times;
+	int is_recent = is_foreign || !is_older((int64_t)state.attributes.ctime, TIMESTAMP_STEP_S);
 	if (node->cache->has_unwatched_names && stamp != node->cache->names_stamp) {
 		changes_check_children(node);
 		cache_on_names_checked(node, is_recent ? 0 : stamp);
 	}
 	/* The next open checks the contents. A file that is open already may be read without one. */
-	int is_changed = stamp != node->cache->stamp || (node->watch < 0 && is_recent);
+	int is_changed = stamp != node->cache->stamp || is_foreign || (node->watch < 0 && is_recent);
 	if (is_changed || (node->cache->is_outdated && node->handle_count > 0))
 		note_change(node, node->handle_count > 0 && node->program == NULL ? WITH_CONTENTS : ATTRIBUTES_ONLY);
 }

@@ -9,6 +9,8 @@ extern int host_can_expire;
 
 /* Sends the invalidations for all events so far, except for those of the node that the host has just changed itself. */
 void changes_read(struct node *own);
+/* The same after the host has only closed the node. An event for a write is then from a change at home. */
+void changes_read_close(struct node *node);
 
 /* Invalidates the name if it no longer stands for its node. This frees a missing name that now exists. */
 void changes_check_name(struct name *name);

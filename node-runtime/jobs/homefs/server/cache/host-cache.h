@@ -58,6 +58,12 @@ struct cached_contents {
 	/* An installed file may have changed unnoticed, so its opens go home until the hashes have been compared. */
 	uint8_t needs_proof;
 	unsigned comparisons, pending_reads;
+	/* The time that the contents have probably saved since their first comparison, less that of all comparisons. */
+	long long saved_ms;
+	/* When the last comparison ended, on the monotonic clock, or 0. */
+	long long compared_at;
+	/* The job that has last opened the file for reading. */
+	uint32_t reader;
 };
 
 struct host_cache {
@@ -179,6 +185,11 @@ void cache_on_refreshed(struct node *node, const struct fuse_attr *attributes);
 /* An open or a lock needs a proof of contents that take long to compare. */
 void cache_on_costly_proof(struct node *node);
 
+/* A thread has compared the contents during this time. */
+void cache_on_compared(struct node *node, long long begun_at, long long ended_at);
+/* The host has opened the file for reading, and has closed it after a use that may have saved this much time. */
+void cache_on_read_open(struct node *node, uint32_t job);
+void cache_on_read_close(struct node *node, long long saved_ms);
 /* The hashes match the file. `stamp` is from before the comparison, or 0 if the file's pages may have been dirty. */
 void cache_on_proved(struct node *node, uint64_t stamp);
 

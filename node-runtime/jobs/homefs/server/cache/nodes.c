@@ -89,7 +89,7 @@ int node_matches(const struct node *node, const struct file_state *state)
 	const struct identity *own = &node->identity, *other = &state->identity;
 	/* The number of an open file is not reused, and overlayfs changes the time of birth when it copies one up. */
 	return own->device == other->device && own->inode == other->inode && own->type == other->type &&
-	       (node->fd >= 0 || own->birth == other->birth);
+	       own->target == other->target && (node->fd >= 0 || own->birth == other->birth);
 }
 
 static void keep_open(struct node *node)

@@ -21,6 +21,7 @@
 #include "host-cache.h"
 #include "invalidations.h"
 #include "lifetimes.h"
+#include "native/clock.h"
 #include "programs.h"
 
 enum { MAX_WAITING = 4096 };
@@ -32,17 +33,26 @@ enum { MAX_COMPARISONS = 32, LARGE_FOR_OPEN = 32 << 20, LARGE_FOR_LOCK = 1 << 20
 /* By then the kernel has written a file's pages by itself, so that cleaning them takes no time. */
 enum { WRITTEN_BACK_S = 35 };
 
+/* The server does not see what a host reads from its cache. It assumes that a fetch takes this many times as long. */
+enum { FETCH_FACTOR = 10 };
+
+/* One proof of a node is compared at a time, and the others follow it. */
+enum proof_state { FOLLOWING, AWAITING_READS, COMPARING };
+
 struct proof {
 	struct work work;
 	struct list link;
 	struct fuse_open_out out;
 	int length;
+	enum proof_state state;
+	long long begun_at;
+	/* Reads and proofs are numbered together. A comparison counts for the proofs up to its `last_read`. */
 	uint64_t stamp, last_read;
 	unsigned reads_left, count;
 	struct extent *extents;
 };
 
-/* The proofs that wait for earlier reads. */
+/* The proofs that have no answer yet. Each holds its node. */
 static struct list waiting;
 static unsigned waiting_count;
 static uint64_t read_count;
@@ -65,9 +75,43 @@ static int compare(struct work *work)
 {
 	struct proof *proof = (struct proof *)work;
 	unsigned flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+	proof->begun_at = monotonic_ms();
 	if (proof->stamp != 0 && sync_file_range(work->fd, 0, 0, flags) < 0)
 		proof->stamp = 0;
 	return extents_match(work->fd, proof->extents, proof->count);
+}
+
+static void lead(struct proof *proof);
+
+static void answer(struct proof *proof)
+{
+	reply(&proof->work.ticket, proof->work.node, proof->length, &proof->out);
+	list_remove(&proof->link);
+	waiting_count--;
+	node_release(proof->work.node);
+}
+
+/* A comparison may have passed a change that was made before a later open, unless it has left the file quiet. */
+static void answer_followers(const struct proof *leader, int is_dropped)
+{
+	const struct node *node = leader->work.node;
+	struct proof *next = NULL;
+
+	LIST_EACH (link, &waiting) {
+		struct proof *proof = LIST_ITEM(link, struct proof, link);
+		if (proof->work.node != node)
+			continue;
+		if (!is_dropped && proof->last_read > leader->last_read &&
+		    node->cache->contents.quiet_stamp != proof->stamp) {
+			next = proof;
+			continue;
+		}
+		answer(proof);
+		close(proof->work.fd);
+		free(proof);
+	}
+	if (next != NULL)
+		lead(next);
 }
 
 static void conclude(struct work *work, int is_same)
@@ -75,11 +119,13 @@ static void conclude(struct work *work, int is_same)
 	struct proof *proof = (struct proof *)work;
 	struct node *node = work->node;
 	changes_read(NULL);
+	cache_on_compared(node, proof->begun_at, monotonic_ms());
 	if (is_same <= 0)
 		drop_contents(node);
 	else
 		cache_on_proved(node, proof->stamp);
-	reply(&work->ticket, node, proof->length, &proof->out);
+	answer(proof);
+	answer_followers(proof, is_same <= 0);
 	free(proof->extents);
 }
 
@@ -102,7 +148,44 @@ static void submit(struct proof *proof)
 		memcpy(proof->extents, cached->extents, proof->work.bytes);
 	if (cached->is_unprovable)
 		drop_contents(node);
+	proof->state = COMPARING;
 	workers_add(&proof->work);
+}
+
+static void lead(struct proof *proof)
+{
+	proof->state = AWAITING_READS;
+	proof->last_read = read_count;
+	if ((proof->reads_left = proof->work.node->cache->contents.pending_reads) == 0)
+		submit(proof);
+}
+
+static int has_proof(const struct node *node)
+{
+	LIST_EACH (link, &waiting)
+		if (LIST_ITEM(link, struct proof, link)->work.node == node)
+			return 1;
+	return 0;
+}
+
+/* A job may look at the start of a file before it opens it again to read it, so only the next job decides. */
+void proofs_note_open(struct node *node, uint32_t job)
+{
+	const struct cached_contents *cached = &node->cache->contents;
+	int is_unused = node->opened[O_RDONLY] + node->opened[O_RDWR] == 1 && (job == 0 || job != cached->reader);
+
+	if (is_unused && cached->bytes > LARGE_FOR_OPEN && cached->quiet_stamp == 0 && cached->saved_ms < 0)
+		drop_contents(node);
+	cache_on_read_open(node, job);
+}
+
+void proofs_note_use(struct node *node, long long opened_at)
+{
+	long long compared_at = node->cache->contents.compared_at;
+
+	if (compared_at != 0)
+		cache_on_read_close(
+			node, FETCH_FACTOR * (monotonic_ms() - (opened_at > compared_at ? opened_at : compared_at)));
 }
 
 uint64_t proofs_begin_read(struct node *node)
@@ -116,12 +199,9 @@ void proofs_end_read(struct node *node, uint64_t number, const struct extent *ex
 	cache_on_read_ended(node, extent);
 	LIST_EACH (link, &waiting) {
 		struct proof *proof = LIST_ITEM(link, struct proof, link);
-		if (proof->work.node != node || number > proof->last_read || --proof->reads_left > 0)
-			continue;
-		list_remove(link);
-		waiting_count--;
-		submit(proof);
-		node_release(node);
+		if (proof->work.node == node && proof->state == AWAITING_READS && number <= proof->last_read &&
+		    --proof->reads_left == 0)
+			submit(proof);
 	}
 }
 
@@ -130,7 +210,7 @@ static int is_worth_comparing(struct node *node, int is_lock)
 	const struct cached_contents *cached = &node->cache->contents;
 	if (cached->is_unprovable)
 		return 0;
-	if (cached->bytes > (is_lock ? LARGE_FOR_LOCK : LARGE_FOR_OPEN)) {
+	if (cached->bytes > (is_lock ? LARGE_FOR_LOCK : LARGE_FOR_OPEN) && !has_proof(node)) {
 		cache_on_costly_proof(node);
 		if (cached->comparisons > MAX_COMPARISONS)
 			return 0;
@@ -154,15 +234,14 @@ int proofs_check(struct node *node, uint64_t stamp, const struct ticket *ticket,
 		return length;
 	}
 	struct proof *proof = allocate(sizeof *proof);
-	*proof = (struct proof){ .length = length, .stamp = stamp, .last_read = read_count };
+	*proof = (struct proof){ .length = length, .stamp = stamp, .last_read = ++read_count };
 	proof->work = (struct work){ .run = compare, .finish = conclude, .ticket = *ticket, .node = node, .fd = fd };
 	proof->out = out == NULL ? proof->out : *out;
-	if ((proof->reads_left = cached->pending_reads) == 0) {
-		submit(proof);
-	} else {
-		node_hold(node);
-		list_add(&waiting, &proof->link);
-		waiting_count++;
-	}
+	int is_first = !has_proof(node);
+	node_hold(node);
+	list_add(&waiting, &proof->link);
+	waiting_count++;
+	if (is_first)
+		lead(proof);
 	return NO_REPLY;
 }

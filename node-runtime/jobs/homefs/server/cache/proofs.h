@@ -8,6 +8,13 @@
 /* Call it before the host gets a part of a listing that it caches. */
 void proofs_note_listing(struct node *node);
 
+/*
+ * Call these when the host opens and closes a file for reading. The first drops large contents that have cost more
+ * time in comparisons than they have saved.
+ */
+void proofs_note_open(struct node *node, uint32_t job);
+void proofs_note_use(struct node *node, long long opened_at);
+
 /* Returns the number that proofs_end_read needs. `extent` is NULL if the read has failed. */
 uint64_t proofs_begin_read(struct node *node);
 void proofs_end_read(struct node *node, uint64_t number, const struct extent *extent);

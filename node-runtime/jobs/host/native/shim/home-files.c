@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/vfs.h>
 #include <sysexits.h>
 #include <unistd.h>
@@ -67,35 +68,86 @@ static int write_mappings(const struct mntent *mount)
 	return 0;
 }
 
-/* The answer follows all writes that the client has acknowledged. Returns -1 with errno. */
-static int ask(const char *root, uint32_t id, uint32_t actions, struct homefs_job *job)
+/* Returns -1 with errno. */
+static int call(const char *root, int command, void *argument)
 {
-	*job = (struct homefs_job){ .id = id, .actions = actions };
 	int top = open(root, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int result = top < 0 ? -1 : ioctl(top, (int)HOMEFS_JOB, job), error = errno;
+	int result = top < 0 ? -1 : ioctl(top, command, argument), error = errno;
 	close(top);
-	job->path[sizeof job->path - 1] = 0;
 	errno = error;
 	return result;
 }
 
-static int flush(const char *root, const char *prefix, uint32_t id, struct homefs_job *job)
+/* The answer follows all writes that the client has acknowledged. Returns -1 with errno. */
+static int ask(const char *root, uint32_t id, uint32_t actions, struct homefs_job *job)
 {
-	int result = ask(root, id, 0, job);
+	*job = (struct homefs_job){ .id = id, .actions = actions };
+	int result = call(root, (int)HOMEFS_JOB, job);
+
+	job->path[sizeof job->path - 1] = 0;
+	return result;
+}
+
+static int flush(const char *root, const char *prefix, uint32_t id, int is_over, struct homefs_job *job)
+{
+	int result = ask(root, id, is_over ? HOMEFS_FORGET_IF_FLUSHED : 0, job);
 	if (result < 0 || job->mappable_files == 0)
 		return result;
 	each_mount(prefix, write_mappings);
-	return ask(root, id, 0, job);
+	return ask(root, id, is_over ? HOMEFS_FORGET : 0, job);
 }
 
-int home_files_flush_own(struct homefs_job *job)
+int home_files_flush_own(struct homefs_job *job, int is_over)
 {
 	*job = (struct homefs_job){ 0 };
-	if (!each_mount("/", is_root))
-		return 0;
-	if (flush("/", "/", 0, job) < 0)
-		return -1;
-	return job->error == 0 ? 0 : ask("/", 0, HOMEFS_TAKE_UNSAVED, job);
+	return each_mount("/", is_root) ? flush("/", "/", 0, is_over, job) : 0;
+}
+
+/* Without the introduction, the job can only clean up less after a failed write. So no error matters here. */
+void home_files_introduce_own(char **env, int stderr_file)
+{
+	static const char KEY[] = "TMPDIR=";
+	struct homefs_introduction introduction = { 0 };
+	struct stat state;
+	char path[PATH_MAX];
+
+	while (env != NULL && *env != NULL && strncmp(*env, KEY, strlen(KEY)) != 0)
+		env++;
+	const char *temporary = env == NULL || *env == NULL ? "" : *env + strlen(KEY);
+	if ((*temporary != '/' && stderr_file < 0) || !each_mount("/", is_root))
+		return;
+	if (*temporary == '/' && realpath(temporary, path) != NULL)
+		snprintf(introduction.temporary, sizeof introduction.temporary, "%.500s", path);
+	if (fstat(stderr_file, &state) == 0)
+		introduction.stderr_inode = state.st_ino;
+	call("/", (int)HOMEFS_INTRODUCE, &introduction);
+}
+
+/* A job that an upgrade has left on its home may still have a server that does not know this call. */
+int home_files_introduce(char **args)
+{
+	char root[PATH_MAX];
+	struct homefs_introduction introduction = {
+		.job = { .id = id_of(args[0]), .error = (uint32_t)strtoul(args[5], NULL, 10) },
+		.started_ms = strtoull(args[2], NULL, 10),
+		.stderr_inode = strtoull(args[3], NULL, 10),
+	};
+
+	snprintf(root, sizeof root, "%s/0", args[1]);
+	snprintf(introduction.temporary, sizeof introduction.temporary, "%s", args[4]);
+	snprintf(introduction.job.path, sizeof introduction.job.path, "%s", args[6]);
+	if (call(root, (int)HOMEFS_INTRODUCE, &introduction) < 0 && (errno != ENOTTY || introduction.job.error != 0))
+		return fail("its home does not serve its files");
+	return 0;
+}
+
+int home_files_forget(char **args)
+{
+	char root[PATH_MAX];
+	struct homefs_job job;
+
+	snprintf(root, sizeof root, "%s/0", args[1]);
+	return flush(root, args[1], id_of(args[0]), 1, &job) < 0 ? fail("its home does not serve its files") : 0;
 }
 
 int home_files_settle(char **args)
@@ -103,15 +155,17 @@ int home_files_settle(char **args)
 	char root[PATH_MAX];
 	struct homefs_job job;
 	snprintf(root, sizeof root, "%s/0", args[1]);
-	if (flush(root, args[1], id_of(args[0]), &job) < 0)
+	if (flush(root, args[1], id_of(args[0]), 0, &job) < 0)
 		return fail("its home does not serve its files");
 	if (job.error != 0)
-		return printf("unsaved %u\n", job.error) < 0;
+		printf("unsaved %u %.*s\n", job.error, (int)strcspn(job.path, "\n"), job.path);
 	if (args[2] == NULL || job.lock_holders == 0)
 		return 0;
 	if (home_locks_list(job.id, args + 2, job.lock_holders, LIST_LOCKS) == job.lock_holders)
 		return 0;
-	fputs("it has a database open in WAL mode, or holds a lock on a file for which it has no descriptor\n", stderr);
+	fputs("it has a database open in WAL mode, writes an LMDB database that another member has changed, "
+	      "or holds a lock on a file for which it has no descriptor\n",
+	      stderr);
 	return 1;
 }
 

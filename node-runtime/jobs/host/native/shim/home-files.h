@@ -5,14 +5,28 @@
 #include "native/homefs-calls.h"
 
 /*
- * For pid 1: waits until home has the job's writes, and takes the record of one that failed there. Returns -1 if this
- * host has lost home's files, in which case the job's result cannot be trusted.
+ * For pid 1: waits until home has the job's writes, and gets the record of one that failed there. Returns -1 if this
+ * host has lost home's files, in which case the job's result cannot be trusted. With `is_over`, no other task is left.
  */
-int home_files_flush_own(struct homefs_job *job);
+int home_files_flush_own(struct homefs_job *job, int is_over);
+
+/* For pid 1, before the program starts: tells the server the job's $TMPDIR and stderr, unless it has neither. */
+void home_files_introduce_own(char **env, int stderr_file);
+
+/*
+ * Implements `shim introduce JOB DIRECTORY STARTED_MS STDERR_INODE TMPDIR ERRNO PATH` for a restored job. The last two
+ * are what `settle` has printed on its last host, or 0 and nothing.
+ */
+int home_files_introduce(char **args);
+
+/* Implements `shim forget JOB DIRECTORY`: waits until home has the writes of a killed job, and ends its record there.
+ */
+int home_files_forget(char **args);
 
 /*
  * Implements `shim settle JOB DIRECTORY PID…` for the mounts in a client's directory. It waits until home has the job's
- * writes and prints `unsaved ERRNO` if one failed. It then prints the locks of the stopped tasks, as `shim locks` does.
+ * writes and prints `unsaved ERRNO PATH` if one failed. It then prints the locks of the stopped tasks, as `shim locks`
+ * does.
  */
 int home_files_settle(char **args);
 

@@ -83,6 +83,10 @@ int main(int argc, char **argv)
 		return home_files_list_stuck(argv + 2);
 	if (argc > 3 && strcmp(command, "adopt") == 0)
 		return home_files_adopt(argv + 2);
+	if (argc == 9 && strcmp(command, "introduce") == 0)
+		return home_files_introduce(argv + 2);
+	if (argc == 4 && strcmp(command, "forget") == 0)
+		return home_files_forget(argv + 2);
 	if (argc == 4 && strcmp(command, "own") == 0)
 		return home_files_own(argv + 2);
 	if (argc > 2 && strcmp(command, "unrepair") == 0)
@@ -97,6 +101,6 @@ int main(int argc, char **argv)
 		pause();
 	if (argc == 2 && strcmp(command, "cpuid") == 0)
 		return cpu_print();
-	fprintf(stderr, "usage: shim runner | criu -- PROGRAM... | access | describe | identify | digest | locate | newer | recreate | prefetch | locks PID... | unlock PID... | relock PID... | settle JOB DIRECTORY PID... | stuck JOB DIRECTORY PID... | adopt JOB PID... | own JOB DIRECTORY | unrepair PID... | continue PID... | next-pid PID NEXT | flush DIRECTORY... | wait | cpuid\n");
+	fprintf(stderr, "usage: shim runner | criu -- PROGRAM... | access | describe | identify | digest | locate | newer | recreate | prefetch | locks PID... | unlock PID... | relock PID... | settle JOB DIRECTORY PID... | stuck JOB DIRECTORY PID... | adopt JOB PID... | introduce JOB DIRECTORY MS INODE TMPDIR ERRNO PATH | forget JOB DIRECTORY | own JOB DIRECTORY | unrepair PID... | continue PID... | next-pid PID NEXT | flush DIRECTORY... | wait | cpuid\n");
 	return 2;
 }

@@ -13,6 +13,7 @@
 
 #include "../failure.h"
 #include "../fds.h"
+#include "../home-files.h"
 #include "extras.h"
 #include "native/io.h"
 #include "native/unix.h"
@@ -153,6 +154,7 @@ _Noreturn void launch_when_asked(struct spec *spec)
 		fail("connections");
 	extras_listen(spec);
 	open_as_user(spec, &stdio);
+	home_files_introduce_own(spec->env.at, stdio.child[2] == stdio.child[1] ? stdio.files[1] : stdio.files[2]);
 	int listener = listen_for_stream(spec);
 	pid_t program = start_program(spec, &stdio);
 	report_to = fcntl(report_to, F_DUPFD_CLOEXEC, FD_FREE + 1);

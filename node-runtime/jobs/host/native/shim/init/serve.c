@@ -34,7 +34,7 @@ enum { POLL_COUNT = POLL_CHANNELS + CHANNELS + MAX_LISTENERS + MAX_CONNECTIONS }
 
 static struct stream client = { .fd = -1 }, newcomer = { .fd = -1 };
 static struct program program;
-static int sent_stop, mode_asked, sent_mode, outlived_sent, exit_sent, bye, write_error, printed_asked;
+static int sent_stop, mode_asked, sent_mode, outlived_sent, exit_sent, bye, printed_asked;
 /* The first write that failed after homefs had acknowledged it. */
 static struct homefs_job unsaved;
 /* The program may have seen any error, so its end is never reported. The agent removes the job, and home loses it. */
@@ -59,10 +59,10 @@ static void note_usage(void)
 		resident_kb = (uint64_t)usage.ru_maxrss;
 }
 
-static void flush_homefs(void)
+static void flush_homefs(int is_over)
 {
 	struct homefs_job job;
-	if (home_files_flush_own(&job) < 0)
+	if (home_files_flush_own(&job, is_over) < 0)
 		has_lost_files = 1;
 	else if (unsaved.error == 0)
 		unsaved = job;
@@ -131,10 +131,6 @@ static void serve_newcomer(void)
 		stream_open(&client, -1);
 		parasite_unmap();
 	}
-	if (got > 0 && frame.type == STREAM_UNSAVED) {
-		write_error = frame.arg;
-		flush_homefs();
-	}
 	if (got > 0 && frame.type == STREAM_POSITION)
 		position_send(&newcomer);
 	else if (got > 0 && frame.type == STREAM_REWIND)
@@ -150,7 +146,7 @@ static int send_exit(uint8_t type)
 	unsigned char offsets[8 * (3 + MAX_EXTRAS + 2)];
 	int count = 3 + channel_count - CHANNEL_EXTRA;
 	if (flushed_for != type)
-		flush_homefs();
+		flush_homefs(type == STREAM_EXITED);
 	flushed_for = type;
 	if (has_lost_files || (unsaved.error != 0 && !stream_send(&client, STREAM_UNSAVED, (uint8_t)unsaved.error, 0, unsaved.path, (uint32_t)strlen(unsaved.path))))
 		return 0;
@@ -159,7 +155,7 @@ static int send_exit(uint8_t type)
 	note_usage();
 	put_u64le(offsets + 8 * count++, cpu_ms);
 	put_u64le(offsets + 8 * count++, resident_kb);
-	return stream_send(&client, type, (uint8_t)write_error, (uint32_t)program.wait_status, offsets, 8 * (uint32_t)count);
+	return stream_send(&client, type, 0, (uint32_t)program.wait_status, offsets, 8 * (uint32_t)count);
 }
 
 static int send_printed(void)

@@ -1,0 +1,131 @@
+/* Keeps single jobs from changing home's files. */
+#define _GNU_SOURCE
+#include "fence.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../wire.h"
+#include "clean-up.h"
+#include "holders.h"
+#include "native/io.h"
+
+enum { MAX_TEXT_BYTES = 1 << 20, MAX_KILLED_TASKS = 16384 };
+
+int fence_holds_host;
+/* The host reuses their IDs, so they count only for the frames that it made before it got frame number `killed_at`. */
+static uint32_t killed_tasks[MAX_KILLED_TASKS];
+static unsigned killed_count;
+static uint64_t killed_at;
+
+/* A write can be under way until its handle is closed, which may be after home has ended the job's fence. */
+static void give_up(uint32_t job)
+{
+	job_records_give_up(job);
+	handles_give_up(job);
+	for (struct node *node = nodes_after(0); node != NULL; node = nodes_after(node->slot))
+		holders_drop_job(node, job);
+}
+
+static const char *value_of(const char *word, const char *key)
+{
+	return strncmp(word, key, strlen(key)) == 0 ? word + strlen(key) : NULL;
+}
+
+static int lists_job(const char *words, const char *end, uint32_t job)
+{
+	for (const char *word = words, *id; word < end; word += strlen(word) + 1)
+		if ((id = value_of(word, "job=")) != NULL && strtoul(id, NULL, 16) == job)
+			return 1;
+	return 0;
+}
+
+static void add_killed_task(uint32_t task)
+{
+	if (killed_count == MAX_KILLED_TASKS)
+		return;
+	killed_tasks[killed_count++] = task;
+	killed_at = 0;
+}
+
+int fence_restrict(int fd)
+{
+	size_t length;
+	char *words = read_whole(fd, MAX_TEXT_BYTES, &length);
+
+	if (words == NULL)
+		return errno;
+	LIST_EACH (link, &job_records) {
+		struct job_record *record = LIST_ITEM(link, struct job_record, link);
+		if (record->is_given_up && !lists_job(words, words + length, record->known.job.id))
+			job_record_free(record);
+	}
+	fence_holds_host = 0;
+	for (const char *word = words, *value; word < words + length; word += strlen(word) + 1) {
+		fence_holds_host |= strcmp(word, "hold") == 0;
+		if ((value = value_of(word, "job=")) != NULL)
+			give_up((uint32_t)strtoul(value, NULL, 16));
+		if ((value = value_of(word, "task=")) != NULL)
+			add_killed_task((uint32_t)strtoul(value, NULL, 10));
+	}
+	if (killed_count > 0 && killed_at == 0)
+		killed_at = wire_mark();
+	free(words);
+	return 0;
+}
+
+int fence_has_given_up(uint32_t job)
+{
+	const struct job_record *record = job_record_if_fenced(job);
+
+	return record != NULL && record->is_given_up;
+}
+
+int fence_has_killed(const struct request *request)
+{
+	if (request->seen_frames >= killed_at)
+		killed_count = 0;
+	for (unsigned i = 0; i < killed_count; i++)
+		if (killed_tasks[i] == request->head->pid)
+			return 1;
+	return 0;
+}
+
+static int refusal_for(const struct request *request, uint32_t job)
+{
+	struct job_record *record = job_record_if_fenced(job);
+
+	if (record != NULL && record->is_given_up)
+		return EIO;
+	return record == NULL || clean_up_includes(request, record) ? 0 : record->refusal;
+}
+
+int fence_check(const struct request *request)
+{
+	uint32_t opcode = request->head->opcode, job = request->head->gid;
+	uint32_t flags = opcode == FUSE_OPEN ? ((const struct fuse_open_in *)request->body)->flags : 0;
+	int is_killed = fence_has_killed(request);
+
+	if (request->flags & (FLAG_RESIZING | FLAG_RENAMING))
+		return 0;
+	if (is_change(opcode) || (flags & O_TRUNC))
+		return is_killed ? EIO : refusal_for(request, job);
+	return (flags & (O_WRONLY | O_RDWR)) && fence_has_given_up(job) ? EIO : 0;
+}
+
+int fence_check_write(const struct request *request, const struct handle *handle)
+{
+	return handle->error != 0 ? handle->error : refusal_for(request, handle->job);
+}
+
+int fence_check_writeback(const struct node *node)
+{
+	int error = 0;
+
+	for (struct handle *each = NULL; error == 0 && (each = handles_next_mappable(node, each)) != NULL;) {
+		const struct job_record *record = job_record_if_fenced(each->job);
+		error = each->is_given_up ? HOMEFS_GIVEN_UP : record == NULL ? 0 : record->refusal;
+	}
+	return error;
+}
