@@ -47,7 +47,7 @@ export interface JobsApiDeps {
 /** `wait` is a long poll. It answers after this time even if the job has not ended, and the client asks again. */
 const WAIT_TIMEOUT_MS = 20_000;
 const POLL_INTERVAL_MS = 200;
-const UNFENCED = 'it is queued until a lost try at the same job can no longer write';
+const UNFENCED = 'it is queued until an earlier try at the same job can no longer write';
 const AT_LIMIT = 'it waits for other jobs of this home to end (plumpos ctl set jobs)';
 
 /** Jobs are addressed by their deputy's PID. `uid` is the caller, who must be the job's owner or root. */

@@ -33,6 +33,7 @@ export async function serveDeputies(
       progress: ({ id, token, delivered }) => home.checkpoints.progress(id, token, delivered),
     },
     ended: (...args) => home.ended(...args),
+    lateSignals: (...args) => home.lateSignals(...args),
     closePorts: (id) => home.closePorts(id),
     measured: (...args) => home.records.measured(...args),
   };

@@ -50,6 +50,10 @@ export const RUN_OPTIONS = {
     type: 'flag',
     help: 'use only members on which libm, OpenBLAS and NumPy select the same code as here, for equal results',
   },
+  'own-hostname': {
+    type: 'flag',
+    help: 'give the job a host name of its own, for programs whose locks record the host and the PID',
+  },
   needs: {
     type: 'choice',
     value: CPU_LEVELS.join('|'),

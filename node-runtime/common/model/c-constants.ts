@@ -70,6 +70,8 @@ export const C_CONSTANTS = {
   MFS_TYPE: MFS.type,
   MFS_SOURCE: MFS.source,
   INODE_BITS,
+  /** A disk with less free space than this share of its size is nearly full. */
+  NEARLY_FULL_PERCENT: 5,
   /** The users' shares, and the scratch directory. */
   MAX_SERVED_SHARES: MAX_SHARES + 1,
   /** The range of the ids that a node gives to the users of other homes in /mfs. */

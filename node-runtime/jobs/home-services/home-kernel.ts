@@ -46,7 +46,7 @@ export function startHomeKernel(options: HomeKernelOptions): HomeKernel & AsyncD
     grants: async () => files.grants(),
     ownFileServer: (user) => files.pidOf(self, user),
     awaitedLocks: (isSilent) => files.awaitedLocks(isSilent),
-    hold: (member, user) => files.hold(member, user),
+    restrict: (...rest) => files.restrict(...rest),
     rest: (member, user) => files.rest(member, user),
     fence: (member, user) => files.fence(member, user),
     homeMounts: async (wanted) => readHomeMounts(wanted),

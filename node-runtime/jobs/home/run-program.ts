@@ -28,6 +28,7 @@ import { inheritedMask } from './core/start/outer-jobs.ts';
 import type { StartRequest } from './core/start/new-job.ts';
 import type { Say } from './run-server.ts';
 import { batchTaskIn, withoutBatchTask } from '../../common/model/job/batch-task.ts';
+import { ownHostName } from '../home-services/own-host-name.ts';
 
 export interface RunDeps {
   readonly home: Home;
@@ -61,7 +62,9 @@ export async function runProgram(
   if (cwd === undefined) throw new PlumpError('PLUMP_INPUT', 'the working directory was deleted');
   if (deps.capture === undefined && connectionsOf(request.program).length > 0)
     throw new PlumpError('PLUMP_PROTOCOL', 'only a captured process has connections');
-  const { followed, unfollowed, mounts } = await deps.files.of(caller.user, cwd);
+  const { followed, unfollowed, ...files } = await deps.files.of(caller.user, cwd);
+  const own = request.hasOwnHostName ? ownHostName(deps.hostName, newToken()) : undefined;
+  const mounts = own === undefined ? files.mounts : [...files.mounts, own.hosts];
   const isSmallHome = deps.members.some((member) => member.self && is32Bit(member));
   const where = typeof request.where === 'string' ? request.where : request.where.map((name) => overlayOf(deps, name));
   const mask = maskFor(deps, where, request);
@@ -80,7 +83,7 @@ export async function runProgram(
       user: caller.user,
       pid: caller.pid,
       ...(deps.capture !== undefined && deps.capture.parent > 1 && { parent: deps.capture.parent }),
-      hostName: request.hostName ?? deps.hostName,
+      hostName: own?.hostName ?? request.hostName ?? deps.hostName,
       cwd,
       ...withHomeNames(withoutBatchTask(request.program.env)),
       mounts: mounts.slice(0, MAX_MOUNTS),
@@ -104,11 +107,18 @@ export async function runProgram(
     isCapture: deps.capture !== undefined,
     withdrawn,
     confirm: request.needsConfirmation && deps.confirm,
+    ...progressTo(say),
+  });
+}
+
+function progressTo(say: Say): Pick<StartRequest, 'onWait' | 'onWarning' | 'onStart' | 'onQueued'> {
+  return {
     onWait: () => say('waiting', ''),
+    onWarning: (text) => say('warning', text),
     onStart: () => say('starting', ''),
     onQueued: (ahead) =>
       say('queued', ahead === 0 ? 'the job is queued (next in line)' : `the job is queued (${ahead} ahead of it)`),
-  });
+  };
 }
 
 function limitsOf({ cpus, memoryBytes }: RunRequest): JobSpec['limits'] {

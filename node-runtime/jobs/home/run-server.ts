@@ -43,6 +43,7 @@ export interface RunServerDeps {
    * @param successor the job's new deputy, if background processes of the job run on
    */
   ended(id: string, token: string, status: number, successor?: Caller): string | undefined;
+  lateSignals?(id: string, token: string, signals: readonly number[]): Promise<void>;
   /** The deputy of an ended job exits only after this has resolved. */
   closePorts?(id: string): Promise<void>;
   /** Takes the deputy's figures before {@link ended}, and returns the job's totals. */
@@ -178,9 +179,13 @@ async function perform(
     await deps.makeOuter(caller);
     return lineOf('ok', '');
   }
+  if ('late' in request) {
+    await deps.lateSignals?.(request.late.id, request.late.token, request.late.signals);
+    return lineOf('ok', '');
+  }
   if ('ended' in request) {
-    const { id, token, waitStatus, isOutlived, usage } = request.ended;
-    const totals = deps.measured?.(id, token, { usage, isSignalled: (waitStatus & 0x7f) !== 0, isOutlived });
+    const { id, token, waitStatus, isOutlived, usage, space } = request.ended;
+    const totals = deps.measured?.(id, token, { usage, isSignalled: (waitStatus & 0x7f) !== 0, isOutlived, space });
     const advice = lineOf('ok', deps.ended(id, token, shellStatus(waitStatus), isOutlived && caller) ?? '');
     // The deputy's exit would delay the request that frees the job's slot and lane, so that request goes first.
     await setImmediate();

@@ -10,7 +10,7 @@ import { GUESTS_FOLDER } from '../../common/model/job/guest-paths.ts';
 import { bounded, type Obstacle } from '../../common/model/obstacles/obstacle.ts';
 import { Refusal } from '../../common/model/obstacles/refusal.ts';
 import { readState } from '../../system/linux/files/state-file.ts';
-import { flushGuest, flushKilled } from './files/flush-guest.ts';
+import { flushKilled, forgetKilled } from './files/flush-guest.ts';
 import { Guest, type HostContext } from './guest.ts';
 import { IdleLanes, type LaneRules } from './lanes/idle-lanes.ts';
 import { assignCpus, spreadCpus } from './resources/guest-cpus.ts';
@@ -32,6 +32,7 @@ import { scanGuest } from './guard/adapt-guest.ts';
 import { dropHold } from './guard/guard-state.ts';
 import { EndedOrphans } from './ended-orphans.ts';
 import { listLibraries } from './files/libraries.ts';
+import { signalEffects } from './tasks/signal-effects.ts';
 
 /** This member's admission rules. `promised` is the memory that is reserved for guests and not used yet. */
 export interface HostRules extends LaneRules {
@@ -190,6 +191,7 @@ export class Guests implements HostOps, ImageReceiver {
 
   signal: HostOps['signal'] = (ref, ...rest) => this.#enqueueIfRunning(ref, (guest) => signalGuest(guest, ...rest));
 
+  signalEffects: HostOps['signalEffects'] = async (ref, signals) => signalEffects(this.#guest(ref), signals);
   nice: HostOps['nice'] = (ref, nice) =>
     this.#enqueueIfRunning(ref, (guest) => {
       guest.cgroup.renice(guest.niceHere(nice));
@@ -224,7 +226,7 @@ export class Guests implements HostOps, ImageReceiver {
     await guest.queue.run(async () => {
       await guest.remove(lane && (() => (isLaneKept = this.#keepLane(guest, lane))));
       // Its last writes must arrive before its next copy starts. One that has failed no longer matters.
-      if (this.#killed.has(guest)) await flushGuest(guest).catch(() => {});
+      if (this.#killed.has(guest)) await forgetKilled(guest).catch(() => {});
       this.#guests.delete(keyOf(ref));
     });
     if (guest.record.cpus !== undefined) spreadCpus(this.all());

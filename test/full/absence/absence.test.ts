@@ -3,14 +3,13 @@ import test from 'ava';
 import { settled } from '../../helpers/jobs/faulty-move/blows.ts';
 import { killAgent, signalAgent } from '../../helpers/lab/agents.ts';
 import { labForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
+import { goOffline, goOnline } from '../../helpers/lab/offline.ts';
 import { userShell } from '../../helpers/lab/user-shell.ts';
 import { jobsOf } from '../../helpers/policy/loops.ts';
 
 const lab = labForJobs();
 const sh = userShell(lab, 'absence');
 const set = (body) => lab.answer('head', '/v1/ctl', { body });
-const goAway = () => lab.ok('cut', 'head', '--carrier');
-const comeBack = () => lab.ok('mend').then(() => settled(lab));
 const untilOn = (node, script, text) =>
   lab.until(
     () => lab.on(node, 'sh', '-c', script),
@@ -35,7 +34,7 @@ test.serial('jobs wait without a slot, survive restarts of all agents, and deliv
   const busy = await start('busy', '--on n1 --cpujob', 'ready; until [ -e go ]; do sleep 0.2; done; echo late');
   const impatient = await start('impatient', '--on n2 --lost-ttl 16s', 'ready; sleep 1000');
   const finishing = await start('finishing', '--on n1', 'ready; sleep 5; echo 42; exit 7');
-  await goAway();
+  await goOffline(lab);
   const [status, , message] = await impatient();
   t.is(status, 125);
   t.regex(message, /its home has been without the network of n2 for .* \(--lost-ttl\)$/);
@@ -47,7 +46,7 @@ test.serial('jobs wait without a slot, survive restarts of all agents, and deliv
   for (const name of ['head', 'n1', 'n2']) await lab.on(name, 'sh', '-c', killAgent(name === 'head'));
   await sh.until("plumpos ps | grep -c ' lost '", '2');
   await sh('sleep 6; touch go');
-  await comeBack();
+  await goOnline(lab);
   const results = [await finishing(), await busy()];
   t.deepEqual(
     results.map((result) => result.slice(0, 2)),
@@ -56,7 +55,7 @@ test.serial('jobs wait without a slot, survive restarts of all agents, and deliv
       [0, 'late'],
     ],
   );
-  for (const [, , warning] of results) t.regex(warning, /^plumpos run: warning: .* 'plumpos forget \d+' gives up .*$/);
+  for (const [, , warning] of results) t.regex(warning, /^plumpos run: warning: .* 'plumpos forget \d+' gives it up$/);
 });
 
 test.serial('a job is given up when a process or a job at home waits for its lock', async (t) => {
@@ -71,12 +70,12 @@ test.serial('a job is given up when a process or a job at home waits for its loc
     'echo $$ >pid; ready; until [ -e on ]; do sleep 0.2; done; flock n2.lock echo mine',
   );
   await sh('plumpos migrate $(cat pid) home');
-  await goAway();
+  await goOffline(lab);
   t.is(await sh('flock n1.lock echo mine'), 'mine');
   t.regex(await sh('plumpos ps; touch on'), / n2 +lost /, 'nobody has waited for that lock yet');
   t.deepEqual(await waiter(), [0, 'mine', '']);
   for (const holder of holders) t.regex((await holder()).join(), /^125,.*waits for a lock that is held there$/s);
-  await comeBack();
+  await goOnline(lab);
 });
 
 test.serial('a home that has been frozen beyond orphan-ttl learns why its host ended the job', async (t) => {

@@ -34,3 +34,8 @@ export function userShell(lab: LabUnderTest, directory: string, user = 'alice'):
 export function scriptFile(name: string, text: string): string {
   return `cat >${name} <<'END_OF_FILE'\n${text}\nEND_OF_FILE\nchmod +x ${name}\n`;
 }
+
+/** Runs the following command in its own process group, as an interactive shell does. Its PID is in NAME.pid. */
+export const inOwnGroup = (name) => `python3 -c 'import os, signal, sys
+os.setpgid(0, 0); signal.signal(2, signal.SIG_DFL); print(os.getpid(), file=open("${name}.pid", "w"), flush=True)
+os.execvp(sys.argv[1], sys.argv[1:])'`;

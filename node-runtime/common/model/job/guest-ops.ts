@@ -12,6 +12,7 @@ import type {
   PrecopyRecord,
   QuiesceRecord,
   Reservation,
+  SignalEffects,
   Started,
 } from './guest.ts';
 import type { HomeMount, JobSpec, JobTraits, JobUser, FileAccess } from './job-spec.ts';
@@ -73,6 +74,8 @@ export interface HostOps {
   discard(ref: GuestRef, lane?: LaneOffer): Promise<GuestExit>;
   /** Delivers a signal once per token. PLUMP_BUSY during a migration, which alone may continue the guest's tasks. */
   signal(ref: GuestRef, signal: number, token: string): Promise<void>;
+  /** Tells what these signals do to the guest, before or after their delivery. It changes nothing. */
+  signalEffects(ref: GuestRef, signals: readonly number[]): Promise<SignalEffects>;
   /** Fails with PLUMP_BUSY during a migration. */
   nice(ref: GuestRef, nice: number): Promise<void>;
   /** Updates the traits that the balancer uses, for example after the job was locked or its mask was changed. */
@@ -156,7 +159,7 @@ export interface GrantedAccess extends FileAccess {
  */
 export interface HomeKernel {
   /**
-   * Lets the member use home's files as this user. It also ends a {@link hold}.
+   * Lets the member use home's files as this user.
    * @param mounts those of a job that the member is to get
    */
   grant(member: string, user: JobUser, mounts?: readonly HomeMount[]): Promise<GrantedAccess>;
@@ -166,8 +169,8 @@ export interface HomeKernel {
   ownFileServer(user: JobUser): number | undefined;
   /** The `userKey` of each silent member and user that holds a lock for which a process waits, unless on such a member. */
   awaitedLocks(isSilent: (member: string) => boolean): Promise<ReadonlySet<string>>;
-  /** Makes the member's calls block until the next grant. Nothing is lost. */
-  hold(member: string, user: JobUser): Promise<void>;
+  /** Replaces the restrictions on the member's access. They last until the next call, or until it is fenced. */
+  restrict(member: string, user: JobUser, restrictions: FileRestrictions): Promise<void>;
   /** Refuses the member's calls until the next grant. The member drops all but the system files from its cache. */
   rest(member: string, user: JobUser): Promise<void>;
   /** Ends the access for good, and frees the member's locks. A later grant does not reach the tasks that had this one. */
@@ -182,6 +185,16 @@ export interface HomeKernel {
   release(id: string, address: string, ports: readonly PublishedPort[]): Promise<void>;
   /** @param wanted paths whose mounts are served even if they are `remote` */
   homeMounts(wanted?: readonly string[]): Promise<ChosenMounts>;
+}
+
+/** What a member with access to a user's files may not do. */
+export interface FileRestrictions {
+  /** The ids of the jobs that change no file and hold no lock there. */
+  readonly fencedJobs: readonly string[];
+  /** All calls block. Nothing is lost. */
+  readonly isHeld: boolean;
+  /** The host's thread IDs of killed tasks. The changes that they have asked for so far are dropped. */
+  readonly killedTasks: readonly number[];
 }
 
 /** The requests that a host sends to a job's home. The sender must be the job's current host. */

@@ -28,6 +28,7 @@ interface Deps extends RetryDeps, Pick<HomeDeps, 'kernel' | 'relay'> {
   readonly access: Access;
   readonly liveness: HostLiveness;
   readonly staleCopies: StaleCopies;
+  isSilent(member: string): boolean;
 }
 
 export class Ending {
@@ -47,8 +48,8 @@ export class Ending {
     const exited = hasExited(job, end);
     await life.end(job, end, { exited, isClean: exited && (end.status ?? 0) <= SIGNALLED_STATUS });
     const { pid } = job.deputy;
-    const type =
-      end.status === STOPPED_STATUS ? 'job.saved' : end.status === SIGKILL_STATUS ? 'job.killed' : 'job.lost';
+    const isKilled = (end.status ?? 0) > SIGNALLED_STATUS;
+    const type = end.status === STOPPED_STATUS ? 'job.saved' : isKilled ? 'job.killed' : 'job.lost';
     if (end.text !== '') event(type, `job ${pid}: ${end.text}`, { pid, id: job.id });
     await this.finish(job);
   }
@@ -73,8 +74,8 @@ export class Ending {
     const end = endOf(job);
     if (end === undefined) return;
     await this.releaseNetwork(job);
-    // A silent member is fenced first, without waiting for another request to time out.
-    const silent = job.staleCopies.some(({ member }) => !home.liveness.answers(member));
+    // A copy on a silent member is fenced first, without waiting for another request to time out.
+    const silent = job.staleCopies.some(({ member }) => home.isSilent(member) || home.access.fences(job, member));
     const fence = ({ member }: StaleCopy) => retryForever(home, () => home.access.settle(member, job.spec.user));
     if (silent) await Promise.all(job.staleCopies.map(fence));
     else await home.staleCopies.reap(job);

@@ -28,6 +28,9 @@ export function createHomeParts(given: HomeDeps, recovered: readonly Job[], hook
   const { clock, event, members, settings } = given;
   const liveness = new HostLiveness(clock, given.memory, () => given.members());
   const networks = given.network && new OwnNetworks(given.network, clock);
+  /** Home knows at once that a member is out of reach if it has lost its own network. */
+  const isSilent = (member: string) =>
+    !liveness.answers(member) || networks?.isAwayFrom(member, liveness.members()) === true;
   const heard = (member: string) => {
     liveness.heard(member);
     if (member !== given.self) networks?.reached(member);
@@ -40,13 +43,23 @@ export function createHomeParts(given: HomeDeps, recovered: readonly Job[], hook
   const access = new Access({
     ...given,
     jobs: () => table.all(),
-    answers: (member) => liveness.answers(member),
+    answers: (member) => !isSilent(member),
     isAlive,
     onWithdrawn: (member, user) => lanes.withdrawn(member, user),
     lingerMs: () => settings().lingerMs,
     onError: (error) => event('job.trouble', messageOf(error)),
   });
-  const base = { ...given, host, liveness, table, lanes, access, hooks, reports: new Map<string, HostReport>() };
+  const base = {
+    ...given,
+    host,
+    liveness,
+    isSilent,
+    table,
+    lanes,
+    access,
+    hooks,
+    reports: new Map<string, HostReport>(),
+  };
   const life = new JobLife(base);
   const records = new JobRecords(base);
   const staleCopies = new StaleCopies({ ...base, life, records });

@@ -10,7 +10,7 @@ import {
   SIGKILL_STATUS,
   SIGNALLED_STATUS,
 } from '../../job/core/job.ts';
-import { endOf, hasEnded, isSettled, isStarting } from '../../job/core/job-state.ts';
+import { endOf, hasEnded, isOwnedByHost, isSettled, isStarting } from '../../job/core/job-state.ts';
 import type { GuestRef } from '../../../common/model/job/guest.ts';
 import type { HomeOps } from '../../../common/model/job/guest-ops.ts';
 import type { JobView, MoveProgress, MoveReport, PlaceView, WhyView } from '../../../common/model/job/job.ts';
@@ -39,6 +39,7 @@ import { Signals } from './signals.ts';
 import { viewOf } from './views.ts';
 import { HostWatch, POLL_INTERVAL_MS } from './hosts/watch.ts';
 import { Silence } from './hosts/silence.ts';
+import { LateSignals } from './hosts/late-signals.ts';
 
 /** How long to wait for a status that a deputy sent just before it exited. */
 const STATUS_GRACE_MS = 3000;
@@ -51,6 +52,7 @@ export class Home implements Disposable {
   readonly #mover: Mover;
   readonly #outgrowth: Outgrowth;
   readonly #signals: Signals;
+  readonly #lateSignals: LateSignals;
   readonly #policy: JobPolicyUpdater;
   readonly #estimates: BatchEstimates;
   readonly #queue: JobQueue;
@@ -70,6 +72,7 @@ export class Home implements Disposable {
     this.#mover = new Mover(parts);
     this.#outgrowth = new Outgrowth(parts, this.#mover);
     this.#signals = new Signals(parts);
+    this.#lateSignals = new LateSignals(parts);
     this.#policy = new JobPolicyUpdater(parts);
     this.#newJobs = new NewJobs(parts);
     const batchBars = new BatchBars(parts, {
@@ -89,6 +92,7 @@ export class Home implements Disposable {
       new HostWatch(parts),
       new Silence(parts),
       this.#signals,
+      this.#lateSignals,
       this.#queue,
       new Starvation(parts, this.#mover),
       unsuitedCpuExpiry(parts),
@@ -182,6 +186,12 @@ export class Home implements Disposable {
     );
   }
 
+  /** Takes a deputy's list of the signals that it cannot pass on. */
+  async lateSignals(id: string, deputyToken: string, signals: readonly number[]): Promise<void> {
+    const job = this.#parts.table.get(id);
+    if (job?.deputy.token === deputyToken && !hasEnded(job)) await this.#lateSignals.note(job, signals);
+  }
+
   /** Resolves when the ports that an ended job has published are free for the user's next command. */
   async closePorts(id: string): Promise<void> {
     const job = this.#parts.table.known(id);
@@ -248,10 +258,10 @@ export class Home implements Disposable {
     return this.#mover.held(job);
   }
 
-  /** Gives up a silent host before the `lost-ttl`. @throws PlumpError PLUMP_REFUSED if its host answers */
+  /** Gives up a job on a silent host before the `lost-ttl`. @throws PlumpError PLUMP_REFUSED if its host answers */
   async forget(job: Job): Promise<void> {
     const name = this.#parts.liveness.name(job.host);
-    if (this.view(job).state !== 'lost')
+    if (this.view(job).state !== 'lost' && !(isOwnedByHost(job) && this.#parts.isSilent(job.host)))
       throw new PlumpError('PLUMP_REFUSED', `job ${job.deputy.pid} is not lost: its host ${name} answers`, {
         hint: `plumpos kill ${job.deputy.pid}`,
       });

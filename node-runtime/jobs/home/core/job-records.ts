@@ -23,6 +23,8 @@ export interface FinalReport {
   readonly isSignalled: boolean;
   /** Background processes run on. */
   readonly isOutlived?: true | undefined;
+  /** See `space` in the deputy's request. */
+  readonly space?: 'lacking' | 'low' | undefined;
 }
 
 /** A longer list keeps the first host and the latest ones. */
@@ -87,9 +89,12 @@ export class JobRecords implements JobHook {
   }
 
   /** Takes the deputy's report, which precedes its status. Returns the job's totals, if it is the deputy's job. */
-  measured(id: string, deputyToken: string, { usage, isSignalled, isOutlived }: FinalReport): JobTotals | undefined {
+  measured(id: string, deputyToken: string, report: FinalReport): JobTotals | undefined {
+    const { usage, isSignalled, isOutlived, space } = report;
     const job = this.#home.table.known(id);
     if (job === undefined || job.deputy.token !== deputyToken) return undefined;
+    // At home, no file server sees the failed write.
+    if (space === 'lacking' || (space === 'low' && job.local)) job.lacksSpace = true;
     // A job can end before home has noted that its new copy runs.
     if (job.generation > 0) this.running(job);
     if (usage !== undefined) add(job, job.generation, usage);

@@ -5,8 +5,9 @@ import type { Uses } from './home-parts.ts';
 import { currentRef, type HeldSignal, type Job, SIGKILL_STATUS } from '../../job/core/job.ts';
 import { isInTransit, isSettled, originOf } from '../../job/core/job-state.ts';
 import type { JobHook } from './hooks.ts';
+import { LOST_MS } from './views.ts';
 
-type Deps = Uses<'self' | 'clock' | 'stop' | 'host' | 'newToken' | 'table' | 'ending'>;
+type Deps = Uses<'self' | 'clock' | 'stop' | 'host' | 'newToken' | 'table' | 'ending' | 'liveness' | 'networks'>;
 
 const SIGKILL = 9;
 const RETRY_DELAY_MS = 1000;
@@ -31,6 +32,12 @@ export class Signals implements JobHook {
    */
   async send(job: Job, signal: number): Promise<void> {
     if (signal === SIGKILL && isMigrating(job)) return this.#kill(job);
+    const { networks, liveness } = this.#home;
+    if (
+      isSettled(job) &&
+      (networks?.isAwayFrom(job.host, liveness.members()) || liveness.silentMs(job.host) >= LOST_MS)
+    )
+      throw this.#undeliverable(job);
     const held = { signal, token: this.#home.newToken() };
     const sender = Promise.withResolvers<void>();
     this.#senders.set(held.token, sender);
@@ -76,11 +83,16 @@ export class Signals implements JobHook {
         if (signal === SIGKILL && isMigrating(job)) return this.#kill(job);
         return isSettled(job) ? sleep(clock, RETRY_DELAY_MS, stop) : undefined;
       }
-      sender?.reject(error);
+      sender?.reject(code === 'PLUMP_UNREACHABLE' ? this.#undeliverable(job) : error);
     }
     sender?.resolve();
     job.signals = job.signals.filter((held) => held.token !== token);
     await table.update(job);
+  }
+
+  #undeliverable({ host, deputy }: Job): PlumpError {
+    const text = `the signal cannot reach job ${deputy.pid}: its host ${this.#home.liveness.name(host)} does not answer`;
+    return new PlumpError('PLUMP_UNREACHABLE', text, { hint: `'plumpos forget ${deputy.pid}' gives the job up` });
   }
 
   /** Kills every copy of the job, and abandons its migration. */

@@ -9,7 +9,7 @@ import type { HostReports } from './hosts/host-reports.ts';
 import { endOf, hasEnded, isStarting } from '../../job/core/job-state.ts';
 
 /** A job is shown as `lost` when its host has been silent for this long. */
-const LOST_MS = 10_000;
+export const LOST_MS = 10_000;
 
 interface QueuedProgram {
   readonly request: { readonly deputy: Job['deputy']; readonly spec: Pick<Job['spec'], 'user' | 'argv' | 'cores'> };

@@ -47,6 +47,8 @@ export interface RunRequest {
   readonly hostNetwork: boolean;
   /** The host name that `plumpos rsh` gives the job in place of home's. */
   readonly hostName: string | undefined;
+  /** `--own-hostname` */
+  readonly hasOwnHostName?: true;
   readonly memoryBytes: number;
   readonly cpus: number | undefined;
   readonly cores?: Cores;
@@ -82,6 +84,8 @@ export interface EndedRequest {
   readonly usage?: { readonly cpuMs: number; readonly residentBytes: number };
   /** Background processes of the job run on, and the sender is their deputy from now on. */
   readonly isOutlived?: true;
+  /** A write of the failed job has lacked space, or else the disk of its working directory is low on space. */
+  readonly space?: 'lacking' | 'low';
 }
 
 /** A request to continue from a checkpoint. `where` holds the members of `--on`. */
@@ -97,7 +101,13 @@ export interface ProgressRequest extends Pick<EndedRequest, 'id' | 'token'> {
   readonly delivered: readonly number[];
 }
 
+/** A deputy lists the signals that the job's shim has not confirmed. */
+export interface LateSignalsRequest extends Pick<EndedRequest, 'id' | 'token'> {
+  readonly signals: readonly number[];
+}
+
 export type DeputyRequest =
+  | { readonly late: LateSignalsRequest }
   | { readonly run: RunRequest }
   | { readonly ended: EndedRequest }
   | { readonly resume: ResumeRequest }
@@ -117,16 +127,19 @@ export function decodeDeputyRequest(bytes: Buffer): DeputyRequest {
   if (verb === 'run') return { run: runOf(records) };
   if (verb === 'resume') return { resume: resumeOf(records) };
   if (verb === 'progress') return { progress: progressOf(records) };
+  if (verb === 'late') return { late: lateSignalsOf(records) };
   if (verb === 'outer') return { outer: true };
   if (verb === 'config') return { config: Buffer.from(required(records, 'text'), 'latin1') };
   if (verb !== 'ended') throw invalid(`unknown verb '${verb}'`);
   const waitStatus = number(records, 'status', 0, 2 ** 32) ?? 0;
+  const space = optional(records, 'space');
   return {
     ended: {
       id: required(records, 'id'),
       token: required(records, 'token'),
       waitStatus,
       ...usageOf(records),
+      ...((space === 'lacking' || space === 'low') && { space }),
       ...(records.has('outlived') && { isOutlived: true }),
     },
   };
@@ -148,6 +161,13 @@ function progressOf(records: Records): ProgressRequest {
   if (![0, 3].includes(delivered.length) || !delivered.every((text) => /^\d{1,15}$/.test(text)))
     throw invalid('malformed delivered records');
   return { id: required(records, 'id'), token: required(records, 'token'), delivered: delivered.map(Number) };
+}
+
+function lateSignalsOf(records: Records): LateSignalsRequest {
+  const signals = [...new Set((records.get('signal') ?? []).map(Number))];
+  if (!signals.every((signal) => Number.isInteger(signal) && signal >= 1 && signal <= 64))
+    throw invalid('malformed signal records');
+  return { id: required(records, 'id'), token: required(records, 'token'), signals };
 }
 
 function coresOf(records: Records): Pick<RunRequest, 'cores'> {
@@ -195,6 +215,7 @@ function runOf(records: Records): RunRequest {
     hints: hintsOf(records),
     hostNetwork: optional(records, 'net') === 'host',
     hostName: hostNameOf(records),
+    ...(records.has('ownhostname') && { hasOwnHostName: true }),
     memoryBytes: number(records, 'mem', 1, Number.MAX_SAFE_INTEGER) ?? 0,
     cpus: number(records, 'cpu', 1, 4096),
     lostTtlMs: seconds === undefined ? undefined : seconds * 1000,

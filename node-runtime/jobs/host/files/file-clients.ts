@@ -8,7 +8,7 @@ import { pollAfter } from '../../../common/base/paced-polls.ts';
 import { KeyedSerialQueue } from '../../../common/base/serial-queue.ts';
 import {
   decodeHomefsProcess,
-  haltHomefs,
+  killHomefs,
   type HomefsProcess,
   isRunning,
   startHomefs,
@@ -136,7 +136,7 @@ export class FileClients implements AsyncDisposable {
     const remove = async (directory: string) => {
       const client = this.#clients.get(directory);
       if (!this.#clients.has(directory) || !isChosen(client)) return;
-      if (client !== undefined) await haltHomefs(client.process, 'SIGKILL', clock);
+      if (client !== undefined) await killHomefs(client.process, clock);
       unmountAll(directory);
       rmSync(directory, { recursive: true });
       this.#clients.delete(directory);

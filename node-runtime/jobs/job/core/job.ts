@@ -163,6 +163,12 @@ export interface Job extends JobProgress {
   batchBars?: readonly CpuBar[];
   /** The undelivered signals in order of arrival. */
   signals: readonly HeldSignal[];
+  /** The signals that its deputy has got and cannot pass on. */
+  lateSignals?: readonly number[];
+  /** Set while its host's file requests wait for those signals: first for their effect, and then for their delivery. */
+  signalHold?: 'asking' | 'delivering' | undefined;
+  /** It has failed for lack of disk space at home, or at home while the disk was nearly full. */
+  lacksSpace?: true;
 }
 
 /** The job's migration, before or after its commit point. */

@@ -56,16 +56,15 @@ export function isRunning({ pid, start }: HomefsProcess): boolean {
   return processState(pid)?.start === start;
 }
 
-/** Returns when the process has exited or stopped. @throws PlumpError PLUMP_TIMEOUT if a disk keeps it waiting */
-export async function haltHomefs(process: HomefsProcess, signal: 'SIGKILL' | 'SIGSTOP', clock: Clock): Promise<void> {
+/** Returns when the process has exited. @throws PlumpError PLUMP_TIMEOUT if a disk keeps it waiting */
+export async function killHomefs(process: HomefsProcess, clock: Clock): Promise<void> {
   const { pid, start } = process;
-  signalProcess(pid, start, constants.signals[signal]);
-  const isHalted = () => !isRunning(process) || (signal === 'SIGSTOP' && processState(pid)?.stopped === true);
-  if (!(await pollUntil(isHalted, { ...POLLING, clock })))
+  signalProcess(pid, start, constants.signals.SIGKILL);
+  if (!(await pollUntil(() => !isRunning(process), { ...POLLING, clock })))
     throw new PlumpError('PLUMP_TIMEOUT', `the process ${pid} of homefs is still waiting for a disk`);
 }
 
-/** Returns whether the process exists. */
+/** Returns whether the process exists. The agent of an earlier release may have stopped it. */
 export function continueHomefs({ pid, start }: HomefsProcess): boolean {
   return signalProcess(pid, start, constants.signals.SIGCONT);
 }

@@ -65,6 +65,7 @@ export const BATCH_OPTIONS = {
   scratch: { type: 'flag', help: "give each job a TMPDIR in its host's memory, as in plumpos run" },
   only: { type: 'string', value: 'NODE,…', help: 'use only these members' },
   not: { type: 'string', value: 'NODE,…', help: 'exclude these members' },
+  'own-hostname': { type: 'flag', help: 'give each job a host name of its own, as in plumpos run' },
   'same-cpu': { type: 'flag', help: 'use only members with a CPU like that of this PC, as in plumpos run' },
   needs: {
     type: 'choice',

@@ -39,7 +39,9 @@ export function readOptionValues(options: BatchOptions): OptionValues {
   const valued = (['cores', 'mem', 'checkpoint', 'only', 'not', 'needs'] as const).flatMap((name) =>
     options[name] === undefined ? [] : [`--${name}=${options[name]}`],
   );
-  const flags = (['scratch', 'same-cpu'] as const).filter((name) => options[name]).map((name) => `--${name}`);
+  const flags = (['scratch', 'same-cpu', 'own-hostname'] as const)
+    .filter((name) => options[name])
+    .map((name) => `--${name}`);
   return {
     jobs: options.jobs === undefined ? undefined : parseJobs(options.jobs),
     cores: options.cores === undefined ? undefined : parseCores(options.cores),

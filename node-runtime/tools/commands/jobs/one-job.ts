@@ -50,7 +50,7 @@ export const forgetVerb = defineVerb({
   summary: 'give up a job whose host is unreachable, instead of waiting for it',
   words: 'PID',
   maxWords: 1,
-  details: "The host first loses its access to the home's files. The deputy then exits with status 125.",
+  details: 'The job changes no more files, even if its host returns. The deputy exits with status 125.',
   options: {},
   run: async ({ positionals: [pidArg] }) => {
     await agentClient().jobs.forget(pidOf(pidArg, 'forget'));

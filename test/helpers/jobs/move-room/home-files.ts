@@ -61,11 +61,11 @@ export class HomeFiles {
   }
 
   /** Fences a member, which frees its locks. A job that never left home has a local lock, which stays. */
-  expire(host: MemoryHost | undefined): void {
+  expire(host: MemoryHost | undefined, jobs?: readonly string[]): void {
     const guests = [...(host?.guests.values() ?? [])];
     for (const [id, owner] of this.#lockedBy) {
       const local = guests.some(({ ref, spec }) => ref.id === id && spec !== undefined && spec.files === undefined);
-      if (owner.startsWith(`${host?.overlay} `) && !local) this.#lockedBy.delete(id);
+      if (owner.startsWith(`${host?.overlay} `) && !local && (jobs?.includes(id) ?? true)) this.#lockedBy.delete(id);
     }
   }
 

@@ -32,7 +32,7 @@ export class HostLife {
         const local = host.name === 'home' && guest.spec?.files === undefined;
         const isLinked = host.name === 'home' || !room.cuts.has(['home', host.name].toSorted().join(' '));
         const homeUp = room.members.get(guest.ref.home)?.power === true;
-        if (local || (isLinked && homeUp && room.kernel.mayWrite(host.overlay, guest.uid)))
+        if (local || (isLinked && homeUp && room.kernel.mayWrite(host.overlay, guest.uid, guest.ref.id)))
           room.files.write(guest.ref.id, ++guest.memory);
       }
     }

@@ -21,6 +21,7 @@ import type { JobSpec, JobTraits } from '#runtime/common/model/job/job-spec.ts';
 import { type HostFault, type HostWorld, key, refused } from './host-world.ts';
 import { type MemoryGuest, type MemoryImage, reservedGuest } from './memory-guest.ts';
 import { MemoryLanes } from './memory-lanes.ts';
+import { effectsOn } from './sent-signals.ts';
 
 /** What a killed agent waits for. */
 export const NEVER = new Promise<never>(() => {});
@@ -109,6 +110,7 @@ export class MemoryHost implements HostOps {
 
   scan: HostOps['scan'] = async (ref) => (this.#guest(ref), await this.#work('scan'), this.code);
 
+  signalEffects: HostOps['signalEffects'] = async (ref, signals) => effectsOn(this.#guest(ref), signals);
   dropHold: HostOps['dropHold'] = async (ref) => void delete this.#guest(ref).hold;
 
   libraries: HostOps['libraries'] = async (ref) => (this.#guest(ref), []);
@@ -282,9 +284,7 @@ export class MemoryHost implements HostOps {
     guest.runs = !guest.stopped && signal !== SIGKILL;
   }
 
-  async nice(ref: GuestRef): Promise<void> {
-    this.#guest(ref).life.checkRunning();
-  }
+  nice: HostOps['nice'] = async (ref) => this.#guest(ref).life.checkRunning();
 
   async steer(ref: GuestRef, traits: JobTraits): Promise<void> {
     const guest = this.#guest(ref);

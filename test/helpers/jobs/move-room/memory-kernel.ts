@@ -1,5 +1,6 @@
 // Home's file servers, routes and ports in a MoveRoom. They survive an agent restart, but not a reboot.
 import type {
+  FileRestrictions,
   GrantedAccess,
   HomeKernel,
   MountFate,
@@ -11,7 +12,8 @@ import { jobSpec } from '../job-spec.ts';
 
 export class MemoryKernel implements HomeKernel {
   /** The key is `uid member`. Fenced access has no entry. */
-  readonly access = new Map<string, 'granted' | 'held'>();
+  readonly access = new Map<string, 'granted'>();
+  readonly restrictions = new Map<string, FileRestrictions>();
   /** The members without access that keep their caches. */
   readonly resting = new Set<string>();
   /** By address. */
@@ -19,15 +21,16 @@ export class MemoryKernel implements HomeKernel {
   /** The state of each mount point that home has unmounted. */
   readonly fates = new Map<string, MountFate>();
   readonly ports = new Map<string, readonly PublishedPort[]>();
-  /** Frees the locks that a member holds. */
-  readonly #expire: (member: string) => void;
+  /** Frees the locks that a member holds, or those of some jobs there. */
+  readonly #expire: (member: string, jobs?: readonly string[]) => void;
 
-  constructor(expire: (member: string) => void) {
+  constructor(expire: (member: string, jobs?: readonly string[]) => void) {
     this.#expire = expire;
   }
 
-  mayWrite(member: string, uid: number): boolean {
-    return this.access.get(`${uid} ${member}`) === 'granted';
+  mayWrite(member: string, uid: number, job: string): boolean {
+    const { isHeld = false, fencedJobs = [] } = this.restrictions.get(`${uid} ${member}`) ?? {};
+    return this.access.has(`${uid} ${member}`) && !isHeld && !fencedJobs.includes(job);
   }
 
   grant(member: string, { uid }: JobUser): Promise<GrantedAccess> {
@@ -53,8 +56,9 @@ export class MemoryKernel implements HomeKernel {
     return new Set();
   }
 
-  hold(member: string, { uid }: JobUser): Promise<void> {
-    this.access.set(`${uid} ${member}`, 'held');
+  restrict(member: string, { uid }: JobUser, restrictions: FileRestrictions): Promise<void> {
+    this.restrictions.set(`${uid} ${member}`, restrictions);
+    this.#expire(member, restrictions.fencedJobs);
     return Promise.resolve();
   }
 
@@ -66,6 +70,7 @@ export class MemoryKernel implements HomeKernel {
   }
 
   fence(member: string, { uid }: JobUser): Promise<void> {
+    this.restrictions.delete(`${uid} ${member}`);
     this.resting.delete(`${uid} ${member}`);
     this.access.delete(`${uid} ${member}`);
     this.#expire(member);

@@ -66,7 +66,7 @@ export class MoveRoom {
   constructor({ hosts = ['n1', 'n2'], ...options }: RoomOptions = {}) {
     this.#options = options;
     this.files = new HomeFiles((id) => this.deputies.all.get(id)?.told !== undefined);
-    this.kernel = new MemoryKernel((member) => this.files.expire(this.members.get(member)?.host));
+    this.kernel = new MemoryKernel((member, jobs) => this.files.expire(this.members.get(member)?.host, jobs));
     ['home', ...hosts].forEach((name, index) => this.#add(name, `fd00::${index + 1}`));
     this.#beginAgent();
     this.#tick();

@@ -32,14 +32,14 @@ export class FailingHosts implements JobHook {
     this.#home = home;
   }
 
-  /** Notes in a request where the earlier tries at its job have failed. A lack of memory is not the host's fault. */
+  /** Notes in a request where the earlier tries at its job have failed. */
   withEarlierTries(request: StartRequest): StartRequest {
     const { table, liveness } = this.#home;
     const { batch, task } = request.options;
     const earlier =
       task && table.ended().findLast(({ options }) => options.task?.key === task.key && options.batch === batch);
     if (earlier === undefined) return request;
-    const last = earlier.generation === 0 || earlier.usage?.killedBy === 'memory' ? [] : [liveness.name(earlier.host)];
+    const last = tellsOfHost(earlier) ? [liveness.name(earlier.host)] : [];
     const failedOn = [...new Set([...(earlier.options.failedOn ?? []), ...last])];
     return { ...request, options: { ...request.options, failedOn } };
   }
@@ -82,7 +82,7 @@ export class FailingHosts implements JobHook {
     const [group, order, end] = [this.#groupOf(job.options), this.#orders.get(job), endOf(job)];
     if (group === undefined || order === undefined || end?.status === undefined) return;
     this.#orders.delete(job);
-    if (end.text !== '' || job.generation === 0 || job.usage?.killedBy === 'memory') return;
+    if (end.text !== '' || !tellsOfHost(job)) return;
     const { failedOn = [], task } = job.options;
     const result = { host: liveness.name(job.host), hasFailed: end.status !== 0, order, failedOn };
     for (const host of group.scores.add(result, clock.now())) {
@@ -117,6 +117,11 @@ export class FailingHosts implements JobHook {
     if (!this.#groups.has(name)) this.#groups.set(name, { scores: new HostScores(), notices: [] });
     return this.#groups.get(name);
   }
+}
+
+/** A lack of memory or of disk space is not the host's fault. */
+function tellsOfHost({ generation, usage, lacksSpace }: Job): boolean {
+  return generation > 0 && usage?.killedBy !== 'memory' && lacksSpace === undefined;
 }
 
 function groupName({ batch, task }: JobOptions): string | undefined {

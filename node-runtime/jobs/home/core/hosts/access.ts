@@ -3,20 +3,20 @@
 import { KeyedSerialQueue } from '../../../../common/base/serial-queue.ts';
 import type { GrantedAccess, HomeKernel } from '../../../../common/model/job/guest-ops.ts';
 import { type HomeMount, type JobSpec, type JobUser, userKey } from '../../../../common/model/job/job-spec.ts';
-import { clearingOn, comingCopies, type Job } from '../../../job/core/job.ts';
+import { clearingOn, comingCopies, type Job, type StaleCopy } from '../../../job/core/job.ts';
 import { type Lease, Linger, type LingerDeps } from './linger.ts';
 import { hasEnded } from '../../../job/core/job-state.ts';
 import type { Ended, JobHook } from '../hooks.ts';
 
 /** A member's access to home's files as one user. */
-type AccessState = 'granted' | 'held' | 'resting' | 'fenced';
+type AccessState = 'granted' | 'resting' | 'fenced';
 
 export interface AccessDeps extends LingerDeps {
   readonly self: string;
-  readonly kernel: Pick<HomeKernel, 'grant' | 'grants' | 'hold' | 'rest' | 'fence'>;
+  readonly kernel: Pick<HomeKernel, 'grant' | 'grants' | 'restrict' | 'rest' | 'fence'>;
   jobs(): readonly Job[];
   answers(member: string): boolean;
-  /** Called when the member's access is about to be held or to end. */
+  /** Called when the member's access is about to end. */
   onWithdrawn(member: string, user: JobUser): void;
   /** Receives the failures of changes that no caller waits for. */
   readonly onError: (error: unknown) => void;
@@ -25,9 +25,7 @@ export interface AccessDeps extends LingerDeps {
 const RETRY_DELAY_MS = 5000;
 
 /**
- * Access is `granted` where a job of the user is or is about to be, and `fenced` elsewhere. If a silent member
- * also has a stale copy that may be running, access is `held`: all writes block, but the live job loses
- * nothing. A member that answers stays granted, because it kills the copy, which may need home's files to exit.
+ * Access is `granted` where a job of the user is or is about to be, and `fenced` elsewhere.
  * `isIdle` means that nothing there has to be stopped, so the member may keep its access for a while.
  */
 function requiredAccess(
@@ -43,9 +41,12 @@ function requiredAccess(
       !hasEnded(job) && (clearingOn(job) !== member || job.trial?.to === member) && usesServer(self, job, member),
   );
   const stale = userJobs.flatMap((job) => job.staleCopies).filter((copy) => copy.member === member);
-  if (hasLiveJob)
-    return { state: !answers(member) && stale.some(({ runs }) => runs) ? 'held' : 'granted', isIdle: false };
+  if (hasLiveJob) return { state: 'granted', isIdle: false };
   return { state: 'fenced', isIdle: stale.every(({ exited }) => exited === true && answers(member)) };
+}
+
+function runningCopyOn(job: Job, member: string): StaleCopy | undefined {
+  return job.staleCopies.find((copy) => copy.member === member && copy.runs);
 }
 
 function usesServer(self: string, job: Job, member: string): boolean {
@@ -58,12 +59,18 @@ export class Access implements JobHook {
   readonly #deps: AccessDeps;
   readonly #queues = new KeyedSerialQueue();
   readonly #applied = new Map<string, AccessState>();
+  /** The ids of the jobs that each file server is known to fence. */
+  readonly #fencedJobs = new Map<string, readonly string[]>();
+  /** The generations of each job's stale copies that must change no more files, also once their host answers. */
+  readonly #givenUp = new WeakMap<Job['deputy'], Set<number>>();
   readonly #leases = new Map<string, Lease>();
   readonly #linger: Linger;
 
   constructor(deps: AccessDeps) {
     this.#deps = deps;
     this.#linger = new Linger(deps, (lease) => this.#withdraw(lease));
+    // The previous agent may have fenced any of them.
+    for (const job of deps.jobs()) for (const { member } of job.staleCopies) this.#giveUp(job, member);
   }
 
   /** Withdraws the access that lingered when the previous agent ended. */
@@ -74,37 +81,51 @@ export class Access implements JobHook {
     await Promise.all(unused.map((grant) => this.#withdraw(grant)));
   }
 
-  /** Applies the state that the job table now requires for this member and user. */
-  settle(member: string, user: JobUser): Promise<void> {
+  /** Applies the state and the restrictions that the job table now requires for this member and user. */
+  settle(member: string, user: JobUser, killedTasks: readonly number[] = []): Promise<void> {
     return this.#serialised(member, user, async () => {
       const wanted = this.#wanted(member, user);
       const key = userKey(member, user);
+      if (wanted !== 'fenced') await this.#restrict(member, user, killedTasks);
       if (this.#applied.get(key) === wanted) return;
       this.#applied.delete(key);
       if (wanted !== 'granted') this.#deps.onWithdrawn(member, user);
       if (wanted === 'granted') await this.#grant(member, user);
-      else if (wanted === 'held') await this.#deps.kernel.hold(member, user);
       else if (wanted === 'resting') await this.#deps.kernel.rest(member, user);
       else await this.#fence(member, user);
       this.#applied.set(key, wanted);
     });
   }
 
-  /** Whether the kernel now refuses all writes that the member makes as this user. */
-  isFenced(member: string, user: JobUser): boolean {
-    const state = this.#applied.get(userKey(member, user));
-    return state === 'fenced' || state === 'resting';
+  /** Whether the kernel now refuses all writes of the job's stale copy on the member. */
+  isFenced(job: Job, member: string): boolean {
+    const key = userKey(member, job.spec.user);
+    const state = this.#applied.get(key);
+    return state === 'fenced' || state === 'resting' || this.#fencedJobs.get(key)?.includes(job.id) === true;
   }
 
-  /** Whether only a live job keeps the member from being fenced, although it has a stale copy that may be running. */
-  isHeld(member: string, user: JobUser): boolean {
-    return this.#applied.get(userKey(member, user)) === 'held';
+  /**
+   * Whether the next `settle` fences the job's stale copy on the member. A killed job on a member that answers is not
+   * fenced, because that member first saves the job's last writes, as a kill at home would.
+   */
+  fences(job: Job, member: string): boolean {
+    const copy = runningCopyOn(job, member);
+    return copy !== undefined && this.#givenUp.get(job.deputy)?.has(copy.generation) === true;
+  }
+
+  /** Fences the stale copies whose members have fallen silent since their jobs ended. */
+  round(): void {
+    for (const job of this.#deps.jobs())
+      for (const { member, runs } of job.staleCopies)
+        if (runs && member !== this.#deps.self && !this.isFenced(job, member) && !this.#deps.answers(member))
+          this.settle(member, job.spec.user).catch(this.#deps.onError);
   }
 
   /** Grants access to a member that is about to receive a job, and returns how it mounts home's files. */
   open(member: string, { user, mounts }: Pick<JobSpec, 'user' | 'mounts'>): Promise<Omit<GrantedAccess, 'isCurrent'>> {
     return this.#serialised(member, user, async () => {
       this.#applied.delete(userKey(member, user));
+      await this.#restrict(member, user);
       const { isCurrent: _, ...access } = await this.#grant(member, user, mounts);
       this.#applied.set(userKey(member, user), 'granted');
       return access;
@@ -115,7 +136,8 @@ export class Access implements JobHook {
    * Records how a job has ended. Its host keeps the user's access only after a clean end, and its cache after any end
    * that is confirmed. Call `settle` next.
    */
-  ended(job: Job, { exited, isClean, target }: Ended): void {
+  ended(job: Job, { exited, isClean, target, next }: Ended): void {
+    if (job.signalHold !== undefined || next !== undefined) this.#giveUp(next ?? job, job.host);
     for (const member of [job.host, ...(target === undefined ? [] : [target])]) {
       const lease = this.#leases.get(userKey(member, job.spec.user));
       if (lease === undefined || (member !== target && !usesServer(this.#deps.self, job, member))) continue;
@@ -174,8 +196,28 @@ export class Access implements JobHook {
     return (lease.access = await this.#deps.kernel.grant(member, user, mounts));
   }
 
+  /** Home cannot fence a copy on itself. */
+  #giveUp(job: Job, member: string): void {
+    const copy = runningCopyOn(job, member);
+    if (copy === undefined || member === this.#deps.self) return;
+    this.#givenUp.set(job.deputy, (this.#givenUp.get(job.deputy) ?? new Set<number>()).add(copy.generation));
+  }
+
+  async #restrict(member: string, user: JobUser, killedTasks: readonly number[] = []): Promise<void> {
+    const { jobs, answers, kernel } = this.#deps;
+    const key = userKey(member, user);
+    const isRestricted = (job: Job) => job.staleCopies.length > 0 || job.signalHold !== undefined;
+    const own = jobs().filter((job) => isRestricted(job) && userKey(member, job.spec.user) === key);
+    if (own.length > 0 && !answers(member)) for (const job of own) this.#giveUp(job, member);
+    const fencedJobs = own.filter((job) => this.fences(job, member)).map(({ id }) => id);
+    const isHeld = own.some((job) => job.signalHold !== undefined && !hasEnded(job) && job.host === member);
+    await kernel.restrict(member, user, { fencedJobs, isHeld, killedTasks });
+    this.#fencedJobs.set(key, fencedJobs);
+  }
+
   async #fence(member: string, user: JobUser): Promise<void> {
     await this.#deps.kernel.fence(member, user);
+    this.#fencedJobs.delete(userKey(member, user));
     this.#leases.delete(userKey(member, user));
   }
 

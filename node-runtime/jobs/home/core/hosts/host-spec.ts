@@ -20,5 +20,5 @@ export async function specFor(home: SpecDeps, job: Job, member: string, seen = j
   const spec = { ...job.spec, env, traits: traitsOf(clock, job), ...(guard && { guard }) };
   if (member === self && job.local && comingCopies(job).length === 0) return spec;
   const { fateOf, ...files } = await access.open(member, job.spec);
-  return { ...spec, mounts: mountsNow(spec.mounts, fateOf), files };
+  return { ...spec, mounts: mountsNow(spec.mounts, fateOf), files, startedAt: Math.round(job.startedAt) };
 }

@@ -9,7 +9,7 @@ import { hasEnded, isOwnedByHost, isStarting } from '../../../job/core/job-state
 import type { Job } from '../../../job/core/job.ts';
 
 type Deps = Uses<'self' | 'clock' | 'event' | 'members' | 'places' | 'kernel' | 'checkpoints'> &
-  Uses<'table' | 'access' | 'liveness' | 'networks' | 'notices' | 'ending'>;
+  Uses<'table' | 'liveness' | 'networks' | 'notices' | 'ending'>;
 
 /** How long a home that has returned may need to be found again. It announces itself more rarely in a large cluster. */
 const REJOIN = { baseMs: 60_000, perMemberMs: 1000 } as const;
@@ -70,11 +70,8 @@ export class Silence implements JobHook {
   #lossWhileAway(job: Job): string | undefined {
     if (!this.#isOverdue(job)) return undefined;
     if (job.options.hasOwnLostTtl === true) return `${this.#awayText(job)} (--lost-ttl)`;
-    if (this.#home.liveness.unresponsiveMs(job.host) >= job.spec.orphanMs) return `${this.#awayText(job)} (orphan-ttl)`;
-    // Unless the host is fenced, the old writes of that job would arrive with home's return and overwrite newer ones.
-    return this.#home.access.isHeld(job.host, job.spec.user)
-      ? `${this.#awayText(job)}, and has given up another job of its user there`
-      : undefined;
+    const isOrphaned = this.#home.liveness.unresponsiveMs(job.host) >= job.spec.orphanMs;
+    return isOrphaned ? `${this.#awayText(job)} (orphan-ttl)` : undefined;
   }
 
   /** The jobs of a batch get one text, which the batch prints once. */
@@ -85,15 +82,12 @@ export class Silence implements JobHook {
     const limit = durationText((hasOwnLostTtl === true ? lostTtlMs : job.spec.orphanMs) / 1000);
     const text =
       batch === undefined
-        ? `${liveness.name(job.host)}, and waits up to ${limit} for the job; 'plumpos forget ${job.deputy.pid}' gives up all your jobs there`
-        : `some hosts, and waits up to ${limit} for the jobs there; 'plumpos forget PID' gives up all your jobs on the host of that one`;
+        ? `${liveness.name(job.host)}, and waits up to ${limit} for the job; 'plumpos forget ${job.deputy.pid}' gives it up`
+        : `some hosts, and waits up to ${limit} for the jobs there; 'plumpos forget PID' gives one up`;
     notices.warn(job, 'away', `this PC has lost the network of ${text}`);
   }
 
-  /**
-   * Gives up the jobs whose wait would hold up other work. A user's jobs on one host share a file server, so home can
-   * fence them and free their locks only together.
-   */
+  /** Gives up the jobs whose wait would hold up other work. A user's jobs on one host are judged together. */
   async #review(waiting: readonly Job[]): Promise<void> {
     const { clock, event } = this.#home;
     this.#nextReviewAt = Number.POSITIVE_INFINITY;

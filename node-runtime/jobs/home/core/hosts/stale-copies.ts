@@ -80,7 +80,7 @@ export class StaleCopies {
 
   /** Whether the copy may still be running with access to home's files. Home cannot fence a copy on itself. */
   mayStillWrite(job: Job, { member, runs }: StaleCopy): boolean {
-    return runs && (member === this.#home.self || !this.#home.access.isFenced(member, job.spec.user));
+    return runs && (member === this.#home.self || !this.#home.access.isFenced(job, member));
   }
 
   /** Whether the job's IP address is still in use by the job or by a stale copy. */

@@ -1,5 +1,4 @@
 // Holds start requests until the limit on this home's jobs admits them, and then until a CPU is free somewhere.
-import { pollUntil } from '../../../../common/base/poll-until.ts';
 import { isServed } from '../../../job/core/home-mounts.ts';
 import type { HomeMount } from '../../../../common/model/job/job-spec.ts';
 import type { Job } from '../../../job/core/job.ts';
@@ -13,12 +12,9 @@ import type { StartRequest } from './new-job.ts';
 import { slotNeedOf } from './slot-need.ts';
 import { StrandedJobs } from './stranded-jobs.ts';
 import type { Ended, JobHook } from '../hooks.ts';
+import { awaitEarlierTries, type TriesDeps } from './earlier-tries.ts';
 
-type Deps = Uses<
-  'self' | 'clock' | 'kernel' | 'members' | 'settings' | 'balance' | 'table' | 'staleCopies' | 'failingHosts'
->;
-
-const FENCE_POLL_MS = 500;
+type Deps = TriesDeps & Uses<'self' | 'kernel' | 'members' | 'settings' | 'balance' | 'failingHosts'>;
 
 /** A start request that has no job in the table yet. */
 export interface Queued {
@@ -84,10 +80,10 @@ export class JobQueue implements JobHook {
       request.onWait?.();
     };
     const onQueued = (ahead: number) => (request.onQueued(ahead), waitFor('limit'));
-    if (this.#hasUnfencedTry(request)) {
+    const earlierTries = awaitEarlierTries(this.#home, request);
+    if (earlierTries !== undefined) {
       waitFor('fence');
-      const polling = { clock: this.#home.clock, intervalMs: FENCE_POLL_MS, signal: request.withdrawn };
-      await pollUntil(() => !this.#hasUnfencedTry(request), polling);
+      await earlierTries;
     }
     await this.#admitted.enter(request.withdrawn, onQueued, user);
     let slot: CpuSlot | undefined;
@@ -130,16 +126,6 @@ export class JobQueue implements JobHook {
   round(): void {
     this.#admitted.admit();
     this.#stranded.check();
-  }
-
-  /** A job's end does not fence its copy on a silent host while that has another job of the user. */
-  #hasUnfencedTry({ options: { task }, spec }: StartRequest): boolean {
-    const { table, staleCopies } = this.#home;
-    if (task === undefined) return false;
-    const tries = table
-      .all()
-      .filter((job) => job.options.task?.key === task.key && job.spec.user.uid === spec.user.uid);
-    return tries.some((job) => job.staleCopies.some((copy) => staleCopies.mayStillWrite(job, copy)));
   }
 
   async #awaitSlot(need: SlotNeed & SlotRequest, { options, withdrawn }: StartRequest): Promise<CpuSlot | undefined> {

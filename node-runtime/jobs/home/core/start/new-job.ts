@@ -37,6 +37,7 @@ export interface StartRequest {
   onQueued(ahead: number): void;
   /** Called whenever the request has to wait, for that limit or for a CPU. */
   onWait?(): void;
+  onWarning?(text: string): void;
   /** Called when the job has its turn. The job is created only once the result has resolved. */
   readonly confirm?: (() => Promise<unknown>) | undefined;
   /** Called before the program can run. */

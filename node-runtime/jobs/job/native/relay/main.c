@@ -4,11 +4,13 @@
  */
 #define _GNU_SOURCE
 #include <errno.h>
+#include <linux/sockios.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -64,6 +66,15 @@ static void handle_events(struct pair *pair, const struct pollfd fds[2])
 		drop_other_waiters(pair);
 }
 
+/* The kernel would go on sending to a silent host after the close, and the data could arrive much later. */
+static void drop_unsent(int fd)
+{
+	int bytes = 0;
+
+	if (ioctl(fd, SIOCOUTQ, &bytes) == 0 && bytes > 0)
+		setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){ .l_onoff = 1 }, sizeof(struct linger));
+}
+
 /* Handles `close ID`. No earlier route of that job forwards data after the answer. A waiting deputy is routed again. */
 static void control(int fd)
 {
@@ -75,10 +86,12 @@ static void control(int fd)
 		for (struct pair *pair = pairs; pair != NULL; pair = pair->next) {
 			if (strncmp(line, "close ", 6) != 0 || strcmp(pair->id, line + 6) != 0)
 				continue;
-			if (pair->state == PAIR_WAITING)
+			if (pair->state == PAIR_WAITING) {
 				pair_route(pair);
-			else
-				pair->state = PAIR_OVER;
+				continue;
+			}
+			drop_unsent(pair->far.fd);
+			pair->state = PAIR_OVER;
 		}
 	}
 	write_all(fd, "ok\n", 3);

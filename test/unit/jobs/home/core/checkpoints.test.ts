@@ -46,15 +46,16 @@ test('a job that was sent to a node returns to it after a reboot', async (t) => 
   t.is(now().host, room.member('n1').host.overlay);
 });
 
-test("a job is not resumed while its silent host keeps the user's access for another job", async (t) => {
+test("a job is resumed although its silent host keeps the user's access for another job", async (t) => {
   const { room, job } = await running();
   await room.run('n1', { pid: 4712, lostTtlMs: 300_000 });
   room.cut('home', 'n1');
   await room.clock.passGently(120_000);
   t.deepEqual(
     room.copies().map(({ on }) => on),
-    ['n1', 'n1'],
+    ['home', 'n1', 'n1'],
   );
+  room.cut('home', 'n1', false);
   await room.clock.passGently(200_000);
   t.like(
     room.home.jobs().find(({ id }) => id === job.id),
@@ -112,13 +113,13 @@ test('the deputy of a resume keeps signals for the program only between the rest
   t.deepEqual(seen, [[false]]);
 });
 
-test('a checkpoint is not resumed while a copy of its ended job may still write', async (t) => {
+test('a checkpoint is resumed only once the copy of its ended job is fenced', async (t) => {
   const { room, job } = await running();
   await room.run('n1', { pid: 4712 });
   room.cut('home', 'n1');
-  room.deputies.kill(job);
-  await room.clock.passGently(20_000);
-  await t.throwsAsync(resume(room, job.id, 5000), { message: /it may still run on n1/ });
+  void room.home.deputyGone(job);
+  await resume(room, job.id, 5000);
+  t.false(room.kernel.mayWrite(room.member('n1').host.overlay, 1000, job.id));
 });
 
 test('a resume waits for a host that answers to remove the previous job', async (t) => {

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/time.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "native/channel-table.h"
@@ -19,6 +20,7 @@
 #include "batch-report.h"
 #include "inner.h"
 #include "../io/log-sync.h"
+#include "../io/outputs.h"
 #include "resume.h"
 #include "services.h"
 #include "start-signals.h"
@@ -249,6 +251,17 @@ void ask_note_usage(unsigned long long cpu_ms, unsigned long long resident_kb)
 	used_resident_kb = resident_kb;
 }
 
+/* Home does not hold such a failure against the job's host. */
+static void describe_space(struct text *request)
+{
+	struct statfs disk;
+
+	if (outputs_lack_space())
+		text_record(request, "space=lacking");
+	else if (statfs(".", &disk) == 0 && disk.f_bavail < disk.f_blocks / 100 * NEARLY_FULL_PERCENT)
+		text_record(request, "space=low");
+}
+
 static void report_end(const struct job *job, int wait_status, int is_outlived, int keep_trying)
 {
 	struct text request = { 0 };
@@ -259,6 +272,8 @@ static void report_end(const struct job *job, int wait_status, int is_outlived, 
 	text_record(&request, "status=%d", wait_status);
 	if (used_resident_kb > 0)
 		text_record(&request, "usage=%llu %llu", used_cpu_ms, used_resident_kb);
+	if (wait_status != 0)
+		describe_space(&request);
 	if (is_outlived)
 		text_record(&request, "outlived=1");
 	for (int tries = keep_trying ? 150 : 1; tries > 0; tries--) {
@@ -289,10 +304,10 @@ void ask_outlived(const struct job *job, int wait_status)
 	report_end(job, wait_status, 1, 1);
 }
 
-/* Sends the request with `verb=progress`, frees it, and reads the answer. Returns -1 if none arrives in time. */
-static int ask_progress(const struct job *job, struct text *request, char *line, long timeout_s)
+/* Sends the request with the verb, frees it, and reads the answer. Returns -1 if none arrives in time. */
+static int ask_about(const struct job *job, const char *verb, struct text *request, char *line, long timeout_s)
 {
-	text_record(request, "verb=progress");
+	text_record(request, "verb=%s", verb);
 	text_record(request, "id=%s", job->id);
 	text_record(request, "token=%s", job->token);
 	int fd = unix_connect(inner_run_socket(), 0);
@@ -304,10 +319,21 @@ static int ask_progress(const struct job *job, struct text *request, char *line,
 	return result;
 }
 
+int ask_late_signals(const struct job *job, uint64_t signals)
+{
+	struct text request = { 0 };
+	char line[MAX_LINE];
+
+	for (int bit = 0; bit < 64; bit++)
+		if (signals >> bit & 1)
+			text_record(&request, "signal=%d", bit + 1);
+	return ask_about(job, "late", &request, line, 1);
+}
+
 int ask_generations(const struct job *job, struct generations *generations)
 {
 	char line[MAX_LINE];
-	if (ask_progress(job, &(struct text){ 0 }, line, 1) < 0)
+	if (ask_about(job, "progress", &(struct text){ 0 }, line, 1) < 0)
 		return -1;
 	return sscanf(line, "ok %lld %lld", &generations->saved, &generations->last) == 2 ? 0 : -1;
 }
@@ -319,7 +345,7 @@ void ask_delivered(const struct job *job)
 		struct text request = { 0 };
 		for (int i = CHANNEL_OUT; i <= CHANNEL_SCREEN; i++)
 			text_record(&request, "delivered=%llu", (unsigned long long)sinks[i].taken);
-		if (ask_progress(job, &request, line, AGENT_ABSENT_MS / 1000) == 0)
+		if (ask_about(job, "progress", &request, line, AGENT_ABSENT_MS / 1000) == 0)
 			return;
 		pause_ms(MAX_RETRY_MS);
 	}

@@ -4,6 +4,7 @@
 
 #include "native/stream.h"
 #include "native/text.h"
+#include <stdint.h>
 
 /* A job that `plumpos resume` continues. */
 struct resumed {
@@ -64,5 +65,8 @@ void ask_delivered(const struct job *job);
 
 /* Makes ask_ended do nothing, because another process has become the deputy. */
 void ask_hand_over(void);
+
+/* Lists the signals that the job has not got yet, with bit 0 for signal 1. Returns -1 if the agent does not answer. */
+int ask_late_signals(const struct job *job, uint64_t signals);
 
 #endif

@@ -28,6 +28,7 @@
 #include "successor.h"
 #include "../io/terminal.h"
 #include "../io/warnings.h"
+#include "late-signals.h"
 #include "witness.h"
 
 /* The entries of the tunnel follow those of the channels. */
@@ -182,9 +183,10 @@ static struct pollfd poll_entry(int channel, int has_keys)
 	return (struct pollfd){ .fd = wanted ? sources[channel].fd : -1, .events = POLLIN };
 }
 
-static void wait_for_work(struct pollfd fds[POLL_COUNT], int signals)
+static void wait_for_work(const struct job *job, struct pollfd fds[POLL_COUNT], int signals)
 {
 	long timeout = earlier(outputs_timeout(), services_refresh());
+	timeout = earlier(timeout, exited ? -1 : late_signals_report(job, &sources[CHANNEL_SIGNALS]));
 	int readable = terminal_readable(local), count = POLL_CHANNELS;
 	for (int i = 0; i < channel_count; i++)
 		fds[count++] = poll_entry(i, readable);
@@ -292,7 +294,7 @@ static int serve(const struct job *job)
 		if (!exited) /* after the exit, all output has arrived and the host may be gone */
 			link_connect(&relay, job);
 		greeted &= relay.answered;
-		wait_for_work(fds, signals);
+		wait_for_work(job, fds, signals);
 		if (fds[POLL_SIGNALS].revents)
 			window_due |= signals_take(signals, &sources[CHANNEL_SIGNALS], local);
 		int final_status = relay.stream.fd >= 0 && fds[POLL_LINK].revents & ~POLLOUT ? serve_link(job) : 0;
@@ -324,5 +326,9 @@ int deputy(const struct job *job, struct local *caller, int *status)
 			ask_ended(job, *status, 1);
 		_exit(0);
 	}
-	return final_status == 0;
+	/* Home has ended the job for one of our signals. A shell's loop stops only if we die of it too. */
+	int is_signalled = final_status > 128 && final_status != 128 + SIGKILL;
+	if (is_signalled)
+		*status = final_status - 128;
+	return final_status == 0 || is_signalled;
 }

@@ -13,10 +13,11 @@
 #include "native/clock.h"
 #include "native/homefs-calls.h"
 #include "../deputy/batch-report.h"
+#include "warnings.h"
 
 enum { ATOMIC_WRITE_BYTES = 4096, STDERR_GRACE_MS = 3000 };
 
-static int is_incomplete, has_lost_program, keeps_stderr;
+static int is_incomplete, has_lost_program, lacks_space, keeps_stderr;
 static long long stderr_deadline; /* stderr stays open after its end until then; -1 once that has passed */
 static uint64_t marks[CHANNELS];
 
@@ -43,10 +44,18 @@ void outputs_report_loss(int error, const unsigned char *path, size_t length)
 	is_incomplete = 1;
 	for (size_t i = 0; i < length && i < sizeof shown - 1; i++) /* the host must not control the terminal */
 		shown[i] = path[i] < ' ' || path[i] == 0x7f ? '?' : (char)path[i];
-	if (error == ENOSPC || error == EDQUOT)
+	if ((lacks_space = error == ENOSPC || error == EDQUOT))
 		batch_report_text("no-space", shown);
-	has_lost_program = error == ETXTBSY;
-	if (has_lost_program)
+	if (error == HOMEFS_GIVEN_UP)
+		batch_report("lost", 1);
+	has_lost_program = error == ETXTBSY || error == HOMEFS_GIVEN_UP;
+	warnings_seek_end();
+	if (error == HOMEFS_GIVEN_UP)
+		fprintf(stderr, "plumpos run: the job was given up, because it shares a mapping of %s with another job that was\n", shown);
+	else if (error == HOMEFS_DATABASE_CONFLICT)
+		fprintf(stderr, "plumpos run: could not write all output of the job: %s: another member writes this LMDB database too; "
+			"run all of its writers on one member, with --only\n", shown);
+	else if (has_lost_program)
 		fprintf(stderr, "plumpos run: %s was overwritten while the job was running it\n", length > 0 ? shown : "a program");
 	else if (error == HOMEFS_PAGE_CONFLICT)
 		fprintf(stderr, "plumpos run: could not write all output of the job: %s: another writer changed the same page, "
@@ -58,6 +67,11 @@ void outputs_report_loss(int error, const unsigned char *path, size_t length)
 int outputs_have_lost_program(void)
 {
 	return has_lost_program;
+}
+
+int outputs_lack_space(void)
+{
+	return lacks_space;
 }
 
 int outputs_are_incomplete(void)

@@ -20,6 +20,8 @@ void outputs_keep_stderr(int keeps);
 /* Reports once that output was lost. The job then cannot count as successful. */
 void outputs_report_loss(int error, const unsigned char *path, size_t length);
 int outputs_are_incomplete(void);
+/* Whether a write has failed for lack of space. */
+int outputs_lack_space(void);
 
 /* Whether the job has needed a part of a program that was overwritten at home. */
 int outputs_have_lost_program(void);

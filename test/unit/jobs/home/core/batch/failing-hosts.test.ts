@@ -115,10 +115,10 @@ test('a host that is set aside for one array still gets the jobs of another', as
   t.is(room.hostName(await room.run('best', tryAt(5, 105, 8))), 'n1');
 });
 
-test('a lost job starts again only when its old copy is fenced, also in another batch and under a new agent', async (t) => {
+test('a job starts again only when its copy on a silent host is fenced, also in another batch and under a new agent', async (t) => {
   const room = new MoveRoom();
-  await room.run('n1', { ...tryAt(1, 100), lostTtlMs: 20_000 });
-  const other = await room.run('n1', { pid: 101, lostTtlMs: 300_000 });
+  const first = await room.run('n1', { ...tryAt(1, 100), lostTtlMs: 300_000 });
+  await room.run('n1', { pid: 101, lostTtlMs: 300_000 });
   room.cut('home', 'n1');
   await room.clock.passGently(40_000);
   room.killAgent('home');
@@ -127,8 +127,9 @@ test('a lost job starts again only when its old copy is fenced, also in another 
   await room.run('n2', tryAt(2, 103));
   await room.clock.passGently(30_000);
   t.like(room.home.queued(), [{ waitsFor: 'fence' }]);
-  await room.outcome(room.home.forget(room.home.byPid(other.deputy.pid)!));
+  await room.outcome(room.home.forget(room.home.byPid(first.deputy.pid)!));
   t.true('job' in (await room.outcome(again)));
+  t.false(room.kernel.mayWrite(room.member('n1').host.overlay, 1000, first.id));
 });
 
 test('the refusal of a member that is off can pass, unlike that of a job that must stay at home', async (t) => {

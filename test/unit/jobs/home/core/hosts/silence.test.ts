@@ -27,7 +27,7 @@ test('a job waits for a home that is awake and offline for a day, and its deputy
   await pass(1);
   t.deepEqual([hosts(), room.home.view(job).state], [['n1'], 'running']);
   t.deepEqual(room.deputies.warnings, [
-    "this PC has lost the network of n1, and waits up to 3 d for the job; 'plumpos forget 100' gives up all your jobs there",
+    "this PC has lost the network of n1, and waits up to 3 d for the job; 'plumpos forget 100' gives it up",
   ]);
 });
 
@@ -66,12 +66,16 @@ test('--lost-ttl bounds the wait, and the message does not blame the host', asyn
   t.is(told(), 'its home has been without the network of n1 for 5 min (--lost-ttl)');
 });
 
-test("a forgotten job takes its user's other jobs on that host with it, so that it can never write again", async (t) => {
+test("a forgotten job never writes again, and its user's other job on that host goes on", async (t) => {
   const { room, job, hosts, pass } = await jobsOnNode({}, {});
   room.goAway();
   await pass(10);
   await room.outcome(room.home.forget(job));
-  t.deepEqual([hosts(), room.kernel.access.size], [[], 0]);
+  const written = room.files.written(job.id).length;
+  room.killAgent('home');
+  room.comeBack();
+  await pass(10);
+  t.deepEqual([hosts(), room.files.written(job.id).length], [['n1'], written]);
 });
 
 test('orphan-ttl bounds the wait, and the host stays fenced until it has confirmed the end of its copy', async (t) => {

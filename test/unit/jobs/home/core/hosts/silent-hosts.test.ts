@@ -20,7 +20,7 @@ test('a job on a silent host is lost and can be forgotten, and its copy is kille
   t.deepEqual(room.files.violations, []);
 });
 
-test("a lost job blocks its user's other job on that host until the stale copy is killed", async (t) => {
+test("a lost job is fenced, and its user's other job on that host goes on", async (t) => {
   const room = new MoveRoom();
   const short = await room.run('n1', { pid: 5001, lostTtlMs: 60_000 });
   const long = await room.run('n1', { pid: 5002, lostTtlMs: 3_600_000 });
@@ -28,7 +28,8 @@ test("a lost job blocks its user's other job on that host until the stale copy i
   await room.clock.passGently(100_000);
   t.is(endOf(short)?.status, 125);
   t.is(endOf(long), undefined);
-  t.is(room.kernel.access.get(`1000 ${room.member('n1').host.overlay}`), 'held');
+  const mayWrite = ({ id }) => room.kernel.mayWrite(room.member('n1').host.overlay, 1000, id);
+  t.deepEqual([mayWrite(short), mayWrite(long)], [false, true]);
   room.cut('home', 'n1', false);
   await room.clock.passGently(20_000);
   t.deepEqual(room.copies(), [{ on: 'n1', runs: true, state: 'running' }]);
@@ -57,7 +58,7 @@ test('a host that answers too late keeps its jobs until it stops answering', asy
   t.deepEqual(room.files.violations, []);
 });
 
-test("a user's access stays held on a host that answers too late to kill a stale copy", async (t) => {
+test('a job stays fenced on a host that answers too late to kill it', async (t) => {
   const room = new MoveRoom();
   const forgotten = await room.run('n1', { pid: 5001 });
   await room.run('n1', { pid: 5002 });
@@ -65,7 +66,7 @@ test("a user's access stays held on a host that answers too late to kill a stale
   await room.clock.passGently(30_000);
   await room.outcome(room.home.forget(forgotten));
   for (let second = 0; second < 60; second++) {
-    t.is(room.kernel.access.get(`1000 ${room.member('n1').host.overlay}`), 'held');
+    t.false(room.kernel.mayWrite(room.member('n1').host.overlay, 1000, forgotten.id));
     await room.clock.passGently(1000);
   }
   t.deepEqual(room.files.violations, []);

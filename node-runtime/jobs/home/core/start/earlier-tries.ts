@@ -1,0 +1,41 @@
+// Keeps a new try at a batch's job from starting while an earlier one may still write.
+import { pollUntil } from '../../../../common/base/poll-until.ts';
+import type { Job } from '../../../job/core/job.ts';
+import { hasEnded, isOwnedByHost } from '../../../job/core/job-state.ts';
+import type { Uses } from '../home-parts.ts';
+import { awaitsTermination } from '../hosts/late-signals.ts';
+import type { StartRequest } from './new-job.ts';
+
+export type TriesDeps = Uses<'clock' | 'table' | 'staleCopies' | 'liveness' | 'isSilent' | 'ending'>;
+
+const POLL_INTERVAL_MS = 500;
+
+/**
+ * A live try on a silent host is given up if the user has asked it to end. Otherwise the request waits for its end.
+ * @returns undefined if the request need not wait
+ */
+export function awaitEarlierTries(home: TriesDeps, request: StartRequest): Promise<unknown> | undefined {
+  const isCutOff = (job: Job) => isOwnedByHost(job) && (job.signalHold !== undefined || home.isSilent(job.host));
+  const mayWrite = (job: Job) => job.staleCopies.some((copy) => home.staleCopies.mayStillWrite(job, copy));
+  if (!triesAt(home, request).some((job) => isCutOff(job) || mayWrite(job))) return undefined;
+  const awaited = new Set<string>();
+  const isOver = async () => {
+    for (const job of triesAt(home, request).filter(isCutOff)) {
+      const host = home.liveness.name(job.host);
+      if (awaitsTermination(job))
+        await home.ending.fail(job, `the job was started again while a signal was waiting for its host ${host}`);
+      else if (!awaited.has(job.id))
+        request.onWarning?.(
+          `a job waits for its earlier try on ${host}, which does not answer; 'plumpos forget ${job.deputy.pid}' gives that try up`,
+        );
+      awaited.add(job.id);
+    }
+    return !triesAt(home, request).some((job) => (awaited.has(job.id) && !hasEnded(job)) || mayWrite(job));
+  };
+  return pollUntil(isOver, { clock: home.clock, intervalMs: POLL_INTERVAL_MS, signal: request.withdrawn });
+}
+
+function triesAt({ table }: TriesDeps, { options: { task }, spec }: StartRequest): Job[] {
+  if (task === undefined) return [];
+  return table.all().filter((job) => job.options.task?.key === task.key && job.spec.user.uid === spec.user.uid);
+}

@@ -1,0 +1,11 @@
+/* Tells the agent about the signals that do not reach the job. See "Late signals" in docs/internals/fences.md. */
+#ifndef PLUMPOS_LATE_SIGNALS_H
+#define PLUMPOS_LATE_SIGNALS_H
+
+#include "ask.h"
+#include "native/stream.h"
+
+/* Call it in every round of the event loop. Returns the milliseconds until the next call is due, or -1. */
+long late_signals_report(const struct job *job, const struct source *signals);
+
+#endif
