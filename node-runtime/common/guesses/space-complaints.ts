@@ -3,6 +3,11 @@
 /** ENOSPC and EDQUOT, SQLite's text for them, and that of dash, which hides the errno of a failed write. */
 const COMPLAINT = /no space left|quota exceeded|ENOSPC|EDQUOT|disk (?:is )?full|(?:echo|printf): I\/O error/i;
 
+/** statfs(2) shows no quota, so the message is the only sign of one. */
+export function complainsAboutQuota(output: string): boolean {
+  return /quota exceeded|EDQUOT/i.test(output);
+}
+
 export function complainsAboutSpace(output: string): boolean {
   return COMPLAINT.test(output);
 }

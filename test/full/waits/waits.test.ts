@@ -98,6 +98,26 @@ test.serial('jobs whose own files meet a full disk wait for space, at home and o
   t.is(await sh('cat disk/out.* | xargs'), '1 2 3');
 });
 
+test.serial('jobs wait on a nearly full disk without using up their tries', async (t) => {
+  const sh = userShell(lab, 'nearly');
+  await sh('mkdir disk');
+  await asRoot('mount -t tmpfs -o size=16m,mode=1777 tmpfs ~alice/nearly/disk');
+  await sh(
+    'cd disk; for n in 1 2 3; do head -c 1M /dev/urandom >$n; done; ! cat /dev/zero >filler; truncate -s -500K filler',
+  );
+  const sweeps = [
+    await sh('cd disk; plumpos batch --detach --retries 1 --only head gzip -k ::: 1'),
+    await sh('cd disk; plumpos batch --detach --retries 1 --only n1 gzip -k ::: 2'),
+  ];
+  const id = await sh(`sbatch --parsable --requeue -w n1 --wrap 'gzip -k disk/3'`);
+  for (const number of sweeps) await says(sh, 'plumpos sweeps', `sweep ${number}: the disk of .* is nearly full`);
+  await says(sh, 'squeue', 'PD.*disk is nearly full');
+  await sh('rm disk/filler');
+  for (const number of sweeps) await resultOf(sh, number);
+  await completes(sh, id);
+  t.is(await sh('zcat disk/*.gz | cksum'), await sh('cat disk/[123] | cksum'));
+});
+
 test.serial('an array waits for its directory, sbatch --wait says so, and other jobs run meanwhile', async (t) => {
   const sh = userShell(lab, 'missing');
   const waited = sh.try(`sbatch --wait -D later -a 1-8 --wrap 'echo ran' 2>said`);

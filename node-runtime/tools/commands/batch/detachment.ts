@@ -17,6 +17,8 @@ export interface JobWaits extends Disposable {
   untilReady(directories: readonly string[]): Promise<void>;
   /** Resolves to whether a refused job is to be submitted again. @param trouble home's reason, if that can pass */
   afterRefusal(trouble: string | undefined): Promise<boolean>;
+  /** The job has failed for space on a nearly full disk, so `untilReady` waits for more. */
+  lackedSpace(directory: string): void;
   started(): void;
   ended(): void;
 }

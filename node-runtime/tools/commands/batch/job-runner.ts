@@ -5,10 +5,10 @@ import os from 'node:os';
 import path from 'node:path';
 import { callerIgnores } from '../../../common/cli/caller.ts';
 import { messageOf, PlumpError } from '../../../common/base/errors.ts';
-import { complainsAboutSpace } from '../../../common/guesses/space-complaints.ts';
+import { complainsAboutQuota, complainsAboutSpace } from '../../../common/guesses/space-complaints.ts';
 import { SpawnError } from '../../../system/linux/process/posix-spawn.ts';
 import type { JobTotals, JobView } from '../../../common/model/job/job.ts';
-import { fullDiskAmong } from '../../client/store/full-disk.ts';
+import { isNearlyFull } from '../../client/store/space-shortage.ts';
 import { decodeReport, type DeputyReport } from './deputy-report.ts';
 import { Deputy } from './deputy.ts';
 import { type Detachment, type JobWaits, writeOnce } from './detachment.ts';
@@ -144,7 +144,11 @@ export class JobRunner {
       const attempt = attemptOf(exit, view, full.length > 0, times);
       const isRepeatable = repeatsLost && attempt.loss !== undefined;
       const maxTries = this.#options.tries ?? (isRepeatable ? 1 + MAX_REPEATS : 1);
-      if (!hasFailed(exit) || tries++ >= maxTries || mayStillRun(exit, view)) {
+      // A detached sweep waits for space, so such a try is not counted.
+      const short = attempt.loss === 'space' ? full.find((each) => isShortOfSpace(each, request.output)) : undefined;
+      if (short !== undefined) waits?.lackedSpace(short);
+      const isCounted = short === undefined || waits === undefined;
+      if (!hasFailed(exit) || (isCounted && tries++ >= maxTries) || mayStillRun(exit, view)) {
         if (exit.trouble !== undefined) addError(request.output, `plumpos run: ${exit.trouble}`);
         // A later --resume prints the whole output.
         if (attempt.loss !== undefined && (repeatsLost || details)) request.output.dropStdout();
@@ -167,7 +171,7 @@ export class JobRunner {
     }
     // Home sees no failed write of a job that runs there, and no failed creation of a file.
     const hasComplained = this.#options.detached !== undefined && output.tails().some(complainsAboutSpace);
-    return hasComplained && fullDiskAmong(['.']) !== undefined ? [workingDirectory()] : [];
+    return hasComplained && isShortOfSpace('.', output) ? [workingDirectory()] : [];
   }
 
   async #try(request: JobRequest, waits: JobWaits | undefined): Promise<Ending> {
@@ -212,6 +216,10 @@ export class JobRunner {
     // A job that answers the timeout by exiting with 0 has still failed.
     return { ...exit, pid, timedOut, ...(timedOut && { status: 0, signal: exit.signal || SIGTERM }) };
   }
+}
+
+function isShortOfSpace(directory: string, output: JobOutput): boolean {
+  return isNearlyFull(directory) || output.tails().some(complainsAboutQuota);
 }
 
 function attemptOf(

@@ -26,6 +26,7 @@ import { commitsOf, outputStream, restoreLog, restoreOutput } from './sweep-comm
 import type { SweepEnd } from './sweep-end.ts';
 import { AWAITS_TURN, mayRun } from './sweep-turns.ts';
 import { SweepWaits } from './sweep-waits.ts';
+import { SpaceShortage } from '../../client/store/space-shortage.ts';
 
 const POLL_INTERVAL_MS = 500;
 const TURN_POLL_MS = 2000;
@@ -154,10 +155,11 @@ export class SweepRun {
 
   #waitsOf(seq: number, stop: AbortSignal, runOptions: readonly string[]): JobWaits {
     const wait = this.#waits.begin(stop);
+    const shortage = new SpaceShortage(this.#clock);
     return {
       untilReady: async (directories) => {
         for (; ; await sleep(this.#clock, TURN_POLL_MS, stop)) {
-          await wait.during(() => this.#directory.enter() ?? fullDiskAmong(directories));
+          await wait.during(() => this.#directory.enter() ?? fullDiskAmong(directories) ?? shortage.reason());
           wait.hide();
           if (this.#takeTurn()) return;
         }
@@ -173,6 +175,7 @@ export class SweepRun {
         if (reason !== undefined) await wait.pause(reason);
         return reason !== undefined;
       },
+      lackedSpace: (directory) => shortage.failedIn(directory),
       started: () => {
         this.#hadMember = true;
         this.#waits.running.add(seq);

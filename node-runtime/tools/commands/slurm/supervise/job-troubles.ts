@@ -1,6 +1,6 @@
 // Holds back the Slurm jobs that have met a trouble that can pass, and stores the reason for squeue.
 import { type Clock, sleep } from '../../../../common/base/clock.ts';
-import { fullDiskAmong } from '../../../client/store/full-disk.ts';
+import { SpaceShortage } from '../../../client/store/space-shortage.ts';
 import type { Store } from '../../../client/store/store.ts';
 import type { OpenMembers } from '../../sweeps/member-needs.ts';
 import { WaitLimit } from '../../sweeps/wait-limit.ts';
@@ -24,8 +24,8 @@ export class JobTroubles {
   /** By job number. */
   readonly #limits = new Map<number, WaitLimit>();
   readonly #held = new Set<number>();
-  /** The directory in which a held job needs space. */
-  readonly #fullDirectories = new Map<number, string>();
+  readonly #shortages = new Map<number, SpaceShortage>();
+  readonly #heldForSpace = new Set<number>();
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -44,29 +44,33 @@ export class JobTroubles {
     return true;
   }
 
-  /** Holds a job while the directory is full. Returns false if it has waited long enough. */
+  /** Holds a job until the nearly full directory has more space. Returns false if it has waited long enough. */
   holdForSpace(job: Job, directory: string): boolean {
-    const reason = fullDiskAmong([directory]);
-    if (reason === undefined) return true;
-    if (!this.hold(job, reason)) return false;
-    this.#fullDirectories.set(job.number, directory);
+    const shortage = this.#shortages.get(job.number) ?? new SpaceShortage(this.#deps.clock);
+    this.#shortages.set(job.number, shortage);
+    // The tasks of an array fail together, which is one trial.
+    if (!this.#heldForSpace.has(job.number)) shortage.failedIn(directory);
+    if (!this.hold(job, shortage.reason() ?? `the disk of ${directory} was full`)) return false;
+    this.#heldForSpace.add(job.number);
     return true;
   }
 
   /** A task has run, so a later trouble gets the whole time again. That does not end another task's wait for space. */
   passed({ number }: Job): void {
-    if (!this.#fullDirectories.has(number)) this.#limits.delete(number);
+    if (this.#heldForSpace.has(number)) return;
+    this.#limits.delete(number);
+    this.#shortages.delete(number);
   }
 
   /** Forgets the jobs that have ended or were cancelled. */
   keepOnly(open: readonly Job[]): void {
     const numbers = new Set(open.map(({ number }) => number));
-    for (const number of this.#limits.keys()) if (!numbers.has(number)) this.#limits.delete(number);
+    for (const byNumber of [this.#limits, this.#shortages])
+      for (const number of byNumber.keys()) if (!numbers.has(number)) byNumber.delete(number);
   }
 
   async #hasChance({ number, definition }: Job): Promise<boolean> {
-    const directory = this.#fullDirectories.get(number);
-    if (directory !== undefined) return fullDiskAmong([directory]) === undefined;
+    if (this.#heldForSpace.has(number)) return this.#shortages.get(number)?.reason() === undefined;
     return await this.#deps.members.canTake(definition.runOptions);
   }
 
@@ -81,7 +85,7 @@ export class JobTroubles {
     );
     do await sleep(clock, RETRY_DELAY_MS);
     while (this.#limits.has(number) && limit.allowsMore() && !(await this.#hasChance(job)));
-    this.#fullDirectories.delete(number);
+    this.#heldForSpace.delete(number);
     this.#held.delete(number);
     onDue();
     await sleep(clock, SHOWN_MS);

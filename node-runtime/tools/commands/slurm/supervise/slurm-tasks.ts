@@ -15,8 +15,9 @@ import { cancelTasks, type Job, type JobLaunch, readJobs, readTasks, type Task, 
 import { driversAmong, JobLimit, roomForDriver } from './driver-limit.ts';
 import { JobTroubles } from './job-troubles.ts';
 import { emptySpool } from './task-directory.ts';
-import { mayRequeue, recordResult, recordStart, recoverTasks } from './task-records.ts';
+import { recordResult, recordStart, recoverTasks } from './task-records.ts';
 import { type Result, TaskRun } from './task-run.ts';
+import { isNearlyFull } from '../../../client/store/space-shortage.ts';
 
 const RETRY_DELAY_MS = 5000;
 /** Jobs with other needs than those ahead of them may add this many waiting deputies. */
@@ -129,9 +130,10 @@ export class SlurmTasks {
     this.#runs.set(task.id, run);
     let result = await run.result;
     const isRefused = result.wasRefused === true;
-    if (result.fullDirectory !== undefined && mayRequeue(task))
-      result = { ...result, isLost: this.#troubles.holdForSpace(task, result.fullDirectory) };
-    else if (run.hasStarted && !isRefused) this.#troubles.passed(task);
+    if (result.fullDirectory !== undefined && task.definition.requeues && isNearlyFull(result.fullDirectory)) {
+      const awaitsSpace = this.#troubles.holdForSpace(task, result.fullDirectory);
+      result = { ...result, isLost: awaitsSpace, awaitsSpace };
+    } else if (run.hasStarted && !isRefused) this.#troubles.passed(task);
     const isHeld = result.trouble !== undefined && this.#troubles.hold(task, result.trouble);
     if (isHeld || (isRefused && awaitsMembers(task.submitted))) result = { state: 'PENDING' };
     if (run.hasStarted || result.state !== 'PENDING') await this.#record({ task, result });

@@ -15,17 +15,20 @@ export function recordStart(store: Store, { id }: Task, pid: number): boolean {
   return store.run(sql, pid, Date.now(), id) === 1;
 }
 
-export function mayRequeue({ restarts, definition }: Task): boolean {
+function mayRequeue({ restarts, definition }: Task): boolean {
   return definition.requeues && restarts < MAX_RESTARTS;
 }
 
 /** A task that has been cancelled meanwhile ends as CANCELLED, whatever its result is. Call it in a transaction. */
 export function recordResult(store: Store, task: Task, result: Result): void {
   const { id, number, restarts } = task;
-  const requeues = result.isLost === true && mayRequeue(task);
+  const awaitsSpace = result.awaitsSpace === true;
+  const requeues = awaitsSpace || (result.isLost === true && mayRequeue(task));
+  // The script must learn that it has run before, but further waits for space use up none of its restarts.
+  const count = awaitsSpace ? Math.max(restarts, 1) : restarts + Number(requeues);
   const again = `UPDATE tasks SET state = 'PENDING', pid = NULL, started = NULL, restarts = ?
     WHERE id = ? AND state IN ('PENDING', 'RUNNING')`;
-  if ((requeues || result.state === 'PENDING') && store.run(again, restarts + Number(requeues), id) === 1) return;
+  if ((requeues || result.state === 'PENDING') && store.run(again, count, id) === 1) return;
   const { state, status = null, signal = null, host = null, cpuMs = null, peakBytes = null, reason = null } = result;
   const end = `UPDATE tasks SET state = iif(state = 'COMPLETING', 'CANCELLED', ?), ended = ?, status = ?, signal = ?,
     host = ?, cpuMs = ?, peakBytes = ?, reason = ? WHERE id = ? AND ended IS NULL`;

@@ -34,6 +34,8 @@ export interface Result
   readonly isLost?: boolean;
   /** Where home could not write one of its files for lack of space. */
   readonly fullDirectory?: string;
+  /** It runs again once that directory has more space, however often it has been requeued. */
+  readonly awaitsSpace?: boolean;
   readonly steps?: readonly Step[];
 }
 
