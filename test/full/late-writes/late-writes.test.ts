@@ -92,6 +92,24 @@ except KeyboardInterrupt:
   );
 });
 
+test.serial('Ctrl-C ends a shell without a trap before its redirections and its next command', async (t) => {
+  const sh = userShell(lab, 'shells');
+  await sh(
+    scriptFile('sim', `#!/usr/bin/perl\nif (!fork) { exec 'sh', '-c', '${AWAIT_RELEASE}' } wait; print "old\\n"`),
+  );
+  const bash = start(sh, 'bash', '#!/bin/bash\n./sim >bash.part && mv bash.part bash.out; :');
+  const dash = start(sh, 'dash', '#!/bin/dash\nresult=$(./sim); echo $result >dash.out', 'n2');
+  await untilWaiting(lab, NODES, 2);
+  await goOffline(lab);
+  await releaseJobs(lab, NODES);
+  await sh('kill -INT -$(cat bash.pid) -$(cat dash.pid)');
+  await sh.until('cat *.err | grep -c "signal waits for"', '2');
+  await sh('echo new | tee bash.out >dash.out');
+  await goOnline(lab);
+  t.deepEqual([(await bash())[0], (await dash())[0]], [130, 130]);
+  t.is(await sh('cat bash.out dash.out | xargs'), 'new new');
+});
+
 const SIM = `#!/usr/bin/python3
 import os, sys
 run = open('run').read()
