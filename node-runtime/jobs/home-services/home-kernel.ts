@@ -11,6 +11,7 @@ import { readHomeMounts } from './linux/read-home-mounts.ts';
 import { SupervisedProcess } from './linux/supervised-process.ts';
 import { isUserAddress, type UserLinks } from './linux/user-links.ts';
 import { PassableMounts } from './passable-mounts.ts';
+import { readStuckJob } from './stuck-job.ts';
 
 export interface HomeKernelOptions extends Pick<FileServersDeps, 'roleOf' | 'installedOf'> {
   readonly network: JobNetwork;
@@ -46,6 +47,7 @@ export function startHomeKernel(options: HomeKernelOptions): HomeKernel & AsyncD
     grants: async () => files.grants(),
     ownFileServer: (user) => files.pidOf(self, user),
     awaitedLocks: (isSilent) => files.awaitedLocks(isSilent),
+    stuckJob: (uid) => readStuckJob(run, uid),
     restrict: (...rest) => files.restrict(...rest),
     rest: (member, user) => files.rest(member, user),
     fence: (member, user) => files.fence(member, user),

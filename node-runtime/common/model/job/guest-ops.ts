@@ -157,6 +157,13 @@ export interface GrantedAccess extends FileAccess {
  * Home's file servers, routes and ports. `member` is an overlay address and may be home's own, because a job
  * that has returned home uses a file server too. Every operation is idempotent.
  */
+/** A job that goes on trying to change files after a failed write. */
+export interface StuckJob {
+  readonly id: string;
+  /** On the wall clock, or 0 if there has been no report. */
+  readonly reportedAt: number;
+}
+
 export interface HomeKernel {
   /**
    * Lets the member use home's files as this user.
@@ -169,6 +176,8 @@ export interface HomeKernel {
   ownFileServer(user: JobUser): number | undefined;
   /** The `userKey` of each silent member and user that holds a lock for which a process waits, unless on such a member. */
   awaitedLocks(isSilent: (member: string) => boolean): Promise<ReadonlySet<string>>;
+  /** The last report of this user's servers. */
+  stuckJob(uid: number): StuckJob;
   /** Replaces the restrictions on the member's access. They last until the next call, or until it is fenced. */
   restrict(member: string, user: JobUser, restrictions: FileRestrictions): Promise<void>;
   /** Refuses the member's calls until the next grant. The member drops all but the system files from its cache. */

@@ -40,6 +40,7 @@ import { viewOf } from './views.ts';
 import { HostWatch, POLL_INTERVAL_MS } from './hosts/watch.ts';
 import { Silence } from './hosts/silence.ts';
 import { LateSignals } from './hosts/late-signals.ts';
+import { stuckJobsHook } from './hosts/stuck-jobs.ts';
 
 /** How long to wait for a status that a deputy sent just before it exited. */
 const STATUS_GRACE_MS = 3000;
@@ -93,6 +94,7 @@ export class Home implements Disposable {
       new Silence(parts),
       this.#signals,
       this.#lateSignals,
+      stuckJobsHook(parts, this.#signals),
       this.#queue,
       new Starvation(parts, this.#mover),
       unsuitedCpuExpiry(parts),

@@ -6,14 +6,11 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "../extents.h"
 #include "cache/names.h"
 #include "subpaths.h"
 
 /* A lock file holds little more than a PID and a host name. */
 enum { MAX_LOCK_BYTES = 256 };
-/* A program tries once to create a marker, and again and again to create a lock. */
-enum { LOCK_ATTEMPTS = 5 };
 /* The kernel stamps files with a clock that lags by up to one tick. */
 enum { CLOCK_TICK_MS = 10 };
 
@@ -69,17 +66,7 @@ static int is_exclusive(const struct request *request)
 	       (opcode == FUSE_CREATE && (((const struct fuse_create_in *)request->body)->flags & O_EXCL));
 }
 
-/* A job that waits for a lock would never end if it could not create it. */
-static int is_awaited_lock(const struct request *request, struct job_record *job)
-{
-	uint64_t name = extents_hash(request->name, strlen(request->name)) ^ request->node->identity.inode;
-
-	job->attempts = name == job->wanted_name ? job->attempts + 1 : 1;
-	job->wanted_name = name;
-	return job->attempts >= LOCK_ATTEMPTS;
-}
-
-int clean_up_includes(const struct request *request, struct job_record *job)
+int clean_up_includes(const struct request *request, const struct job_record *job)
 {
 	uint32_t opcode = request->head->opcode;
 
@@ -88,7 +75,7 @@ int clean_up_includes(const struct request *request, struct job_record *job)
 	if (opcode == FUSE_WRITE || opcode == FUSE_OPEN)
 		return (request->node->identity.inode ^ job->known.stderr_inode) << (64 - INODE_BITS) == 0 &&
 		       job->known.stderr_inode != 0;
-	return is_exclusive(request) && is_awaited_lock(request, job);
+	return 0;
 }
 
 void clean_up_note(const struct request *request, int result)

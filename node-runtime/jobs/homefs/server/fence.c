@@ -1,23 +1,36 @@
 /* Keeps single jobs from changing home's files. */
 #define _GNU_SOURCE
 #include "fence.h"
+#include "../process.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "../wire.h"
 #include "clean-up.h"
 #include "holders.h"
+#include "native/clock.h"
 #include "native/io.h"
 
-enum { MAX_TEXT_BYTES = 1 << 20, MAX_KILLED_TASKS = 16384 };
+enum { MAX_TEXT_BYTES = 1 << 20, MAX_KILLED_TASKS = 16384, CLEAN_UP_MS = 5000 };
 
 int fence_holds_host;
 /* The host reuses their IDs, so they count only for the frames that it made before it got frame number `killed_at`. */
 static uint32_t killed_tasks[MAX_KILLED_TASKS];
 static unsigned killed_count;
 static uint64_t killed_at;
+/* A job's id in the low half, and the wall clock's seconds in the high half. jobs/home-services/stuck-job.ts reads it.
+ */
+static uint64_t *stuck_job;
+
+void fence_open_reports(const char *path)
+{
+	int fd;
+
+	stuck_job = map_shared_file(path, sizeof *stuck_job, sizeof *stuck_job, &fd);
+}
 
 /* A write can be under way until its handle is closed, which may be after home has ended the job's fence. */
 static void give_up(uint32_t job)
@@ -92,13 +105,23 @@ int fence_has_killed(const struct request *request)
 	return 0;
 }
 
+/* A job that retries, or waits for a lock that it may not create, would never end by itself. */
+static int refuse(struct job_record *record)
+{
+	if (record->stuck_at != 0 && time_until(record->stuck_at) == 0 && stuck_job != NULL)
+		__atomic_store_n(stuck_job, (uint64_t)time(NULL) << 32 | record->known.job.id, __ATOMIC_RELAXED);
+	if (record->stuck_at == 0)
+		record->stuck_at = monotonic_ms() + CLEAN_UP_MS;
+	return record->refusal;
+}
+
 static int refusal_for(const struct request *request, uint32_t job)
 {
 	struct job_record *record = job_record_if_fenced(job);
 
 	if (record != NULL && record->is_given_up)
 		return EIO;
-	return record == NULL || clean_up_includes(request, record) ? 0 : record->refusal;
+	return record == NULL || clean_up_includes(request, record) ? 0 : refuse(record);
 }
 
 int fence_check(const struct request *request)
@@ -116,16 +139,23 @@ int fence_check(const struct request *request)
 
 int fence_check_write(const struct request *request, const struct handle *handle)
 {
-	return handle->error != 0 ? handle->error : refusal_for(request, handle->job);
+	int refusal = refusal_for(request, handle->job);
+
+	return handle->error != 0 ? handle->error : refusal;
 }
 
 int fence_check_writeback(const struct node *node)
 {
-	int error = 0;
+	int error = 0, has_healthy_job = 0;
 
-	for (struct handle *each = NULL; error == 0 && (each = handles_next_mappable(node, each)) != NULL;) {
+	for (struct handle *each = NULL; (each = handles_next_mappable(node, each)) != NULL;) {
 		const struct job_record *record = job_record_if_fenced(each->job);
-		error = each->is_given_up ? HOMEFS_GIVEN_UP : record == NULL ? 0 : record->refusal;
+		if (each->is_given_up)
+			return HOMEFS_GIVEN_UP;
+		if (record == NULL)
+			has_healthy_job = 1;
+		else
+			error = record->refusal;
 	}
-	return error;
+	return has_healthy_job ? 0 : error;
 }

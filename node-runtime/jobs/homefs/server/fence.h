@@ -24,4 +24,7 @@ int fence_has_given_up(uint32_t job);
 /* Whether the request's task was killed while the request was waiting on the host. */
 int fence_has_killed(const struct request *request);
 
+/* Call it as root. The user's servers name a job in this file if it goes on trying after a failed write. */
+void fence_open_reports(const char *path);
+
 #endif

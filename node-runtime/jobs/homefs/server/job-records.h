@@ -15,9 +15,8 @@ struct job_record {
 	int refusal;
 	/* Home has given it up. Only home ends that. */
 	uint8_t is_given_up;
-	/* The hash of the last name whose exclusive creation was refused, and how often that has happened in a row. */
-	uint64_t wanted_name;
-	unsigned attempts;
+	/* When a refused change shows that it does not end by itself, in monotonic milliseconds. 0 before the first. */
+	long long stuck_at;
 };
 
 extern struct list job_records;

@@ -56,6 +56,10 @@ export class MemoryKernel implements HomeKernel {
     return new Set();
   }
 
+  stuckJob() {
+    return { id: '', reportedAt: 0 };
+  }
+
   restrict(member: string, { uid }: JobUser, restrictions: FileRestrictions): Promise<void> {
     this.restrictions.set(`${uid} ${member}`, restrictions);
     this.#expire(member, restrictions.fencedJobs);

@@ -110,7 +110,25 @@ test.serial('jobs that lose a write before or under a mkdir lock keep no other j
     [ $0 = 2 ] && echo lost >small/$0; echo $0 >>counted; rmdir lock`;
   const script = `: >counted; for n in 1 2 3 4; do timeout 60 plumpos run -- sh -c '${job}' $n 2>/dev/null & pids="$pids $!"; done
     for pid in $pids; do wait $pid; echo $?; done; sort counted | xargs`;
-  t.is(await output(script), '1\n1\n0\n0\n3 4\n');
+  t.is(await output(script), 'Terminated\n143\n1\n0\n0\n3 4\n');
+});
+
+test.serial('a job that has lost a write and retries is terminated, and publishes no link', async (t) => {
+  const job = 'echo lost >small/cut; until ln -s small/cut latest 2>/dev/null; do sleep 0.1; done';
+  const said = await output(`timeout -s KILL 60 plumpos run -- sh -c '${job}'; echo $?; ls latest`);
+  t.regex(said, /small\/cut: No space left on device\nTerminated\n143\n.*No such file/);
+});
+
+test.serial('a job that has lost a write does not fail another one that maps the same file', async (t) => {
+  const program = `import mmap, os, sys, time
+memory = mmap.mmap(os.open('mapped', os.O_RDWR), 0); own, other = sys.argv[1:]
+if own == 'failed': os.system('echo lost >small/cut 2>/dev/null; test -e small/missing'); print(flush=True)
+while not os.path.exists(other): time.sleep(0.02)
+if own == 'healthy': memory[:4] = b'good'; memory.flush(); open(own, 'w').close()`;
+  const script = `printf ..... >mapped; program="${program}"
+    plumpos run -- python3 -c "$program" failed healthy 2>/dev/null | { read -r _; : >failed; cat; } &
+    plumpos run -- python3 -c "$program" healthy failed; echo $?; : >healthy; wait; cat mapped`;
+  t.is(await output(script), '0\ngood.');
 });
 
 test.serial('a job keeps its files while the agent restarts, and the next job gets the same client', async (t) => {
