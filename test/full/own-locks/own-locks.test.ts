@@ -32,7 +32,9 @@ nativeTest("a job's own host name resolves, and outlasts a move and a checkpoint
   const job = `${show}; until [ -e go ]; do sleep 0.1; done; ${show}`;
   await sh(`plumpos run --own-hostname --on n1 sh -c '${job}' </dev/null & pid=$!; until [ -s names ]; do sleep 0.1; done
     plumpos migrate $pid n2; plumpos checkpoint --stop $pid; wait; touch go; plumpos resume $(plumpos checkpoint --list | grep -oE "^[0-9a-f]{8}")`);
-  t.regex(await sh('cat names'), /^((head-j\w{8}) 127.0.1.1 \2)\n\1$/);
+  t.regex(await sh('cat names'), /^((head-j\w{8}) 127.0.2.1 \2)\n\1$/);
+  const ownName = `python3 -c 'import socket; print(socket.getfqdn(), socket.gethostbyname(socket.gethostname()))'`;
+  t.regex(await sh(`plumpos run --own-hostname --net host ${ownName}`), /^head-j\w{8} 127.0.2.1$/);
 });
 
 /** Steps are separated by spaces: `open`, `close`, `read`, `begin`, `commit`, `+FILE` to create a file and `?FILE` to wait for one. */
