@@ -1,4 +1,5 @@
 // Tests the links, routes and rules of jobs in real network namespaces, by reading them back with `ip`.
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { once } from 'node:events';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -93,6 +94,8 @@ test('a network is used while it has a socket, and while a closed connection kee
     await once(listener.close(), 'close');
     t.true(isNetworkUnused(inside.path));
   }
+  // Otherwise a reset ends TIME-WAIT early, and a closed client answers a repeated ACK with one.
+  inside.run(() => writeFileSync('/proc/sys/net/ipv4/tcp_rfc1337', '1'));
   const server = inside.run(() => createServer((peer) => peer.end()).listen({ port: 8080, exclusive: true }));
   await inside.run(() => runCommand('bash', ['-c', 'cat </dev/tcp/127.0.0.1/8080']));
   await once(server.close(), 'close');
