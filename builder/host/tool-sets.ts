@@ -96,9 +96,10 @@ export type ToolSet = keyof typeof TOOL_SETS;
 
 /**
  * Returns the suite that a set always comes from, or undefined if it follows the suite of the image.
- * Parts of `image` and `signed` end up on the medium, so they follow it. The other sets are pinned to Debian 12: tests
- * and benchmarks then use the same QEMU for every image, and test programs run with the oldest supported glibc.
+ * Parts of `image` and `signed` end up on the medium, so they follow it. So does `vm`: in the QEMU of Debian 12, a
+ * kernel with several CPUs can panic when it patches its own code. The other sets are pinned to Debian 12, so that
+ * test programs run with the oldest supported glibc.
  */
 export function pinnedSuite(set: ToolSet): string | undefined {
-  return set === 'image' || set === 'signed' ? undefined : 'bookworm';
+  return set === 'image' || set === 'signed' || set === 'vm' ? undefined : 'bookworm';
 }

@@ -58,7 +58,8 @@ export function labRequestHandler(
       const { channel } = await vmOf(lab, name);
       await channel.ready(AbortSignal.any([wire.closed, AbortSignal.timeout(READY_MS)]));
       const onStderr = (chunk: Buffer) => void wire.send(FRAME.stderr, chunk);
-      await attachProgram(channel.start(argv, { tty, onStderr }), wire, seconds);
+      const attached = attachProgram(channel.start(argv, { tty, onStderr }), wire, seconds);
+      await (name === 'room' ? attached : attached.catch((error) => lab.machine(name).explainLoss(error)));
     },
     console: async ({ name }, wire) => attachConsole(await vmOf(lab, name), wire),
     cut: async ({ name, other, carrier }) => {

@@ -7,6 +7,7 @@ import type { Pc } from '../types.ts';
 import { crashReport } from './crash-report.ts';
 import type { LinkLimits } from './link-limits.ts';
 import type { Seat } from './seats.ts';
+import { setTimeout as wait } from 'node:timers/promises';
 
 /** A machine of a lab that has power. Disposing it cuts the power. */
 export interface LabPc extends Pc {
@@ -34,6 +35,7 @@ export interface MachineParts {
 
 const START_LIMIT_MS = 600_000;
 const OFF_LIMIT_MS = 90_000;
+const CRASH_REPORT_MS = 2000;
 const LINES_SHOWN = 40;
 
 export class Machine {
@@ -42,6 +44,8 @@ export class Machine {
   #speed: number;
   #state: MachineState = 'off';
   #vm: LabPc | undefined;
+  /** Resolves when the current VM has ended, and its cause is known. */
+  #ended = Promise.resolve();
   /** Resolves when the previous VM is gone. */
   #released = Promise.resolve();
   /** Says why the last VM ended, if it crashed. */
@@ -92,6 +96,15 @@ export class Machine {
     throw new PlumpError('PLUMP_LAB', `${this.name} is switched off${cause}`, {
       hint: `plumpos lab start ${this.name}`,
     });
+  }
+
+  /** Throws the error of a command that has lost its channel, or else the crash that has caused it. */
+  async explainLoss(error: unknown): Promise<never> {
+    if (error instanceof PlumpError && error.code === 'PLUMP_VM') {
+      await Promise.race([this.#ended, wait(CRASH_REPORT_MS)]);
+      if (this.#crash !== undefined) this.requirePower();
+    }
+    throw error;
   }
 
   /**
@@ -149,7 +162,7 @@ export class Machine {
       const vm = await this.#parts.powerOn(this.speed);
       this.#vm = vm;
       this.#crash = undefined;
-      void crashReport(vm).then((crash) => {
+      this.#ended = crashReport(vm).then((crash) => {
         if (this.#vm === vm) this.#crash = crash;
         return this.#release(vm).catch(() => {});
       });
