@@ -142,11 +142,14 @@ int process_is_unstarted(pid_t pid)
 	return at != 0 && at == process_auxiliary(pid, AT_ENTRY) && process_auxiliary(pid, AT_BASE) == 0;
 }
 
+/* After a move to another kernel, a process has two. CRIU replaces the ELF header of the new one by its own mark. */
 int is_vdso(const struct process *process, const struct mapping *mapping)
 {
-	char magic[SELFMAG];
+	static const char CRIU_MARK[] = "CRIUvDSO";
+	char magic[sizeof CRIU_MARK - 1];
 	return mapping->inode == 0 && mapping->end - mapping->start <= MAX_VDSO_BYTES &&
-	       process_read(process, mapping->start, magic, sizeof magic) == 0 && memcmp(magic, ELFMAG, SELFMAG) == 0;
+	       process_read(process, mapping->start, magic, sizeof magic) == 0 &&
+	       (memcmp(magic, ELFMAG, SELFMAG) == 0 || memcmp(magic, CRIU_MARK, sizeof magic) == 0);
 }
 
 static void read_dynamic(const struct process *process, uint64_t at, struct object *object)
