@@ -1,6 +1,7 @@
 // Chooses which of a peer's LAN addresses WireGuard uses, with failover and backoff.
 import { addressNumber } from '../../../common/model/net/ipv4.ts';
 import type { Endpoint } from '../../../common/model/member/member.ts';
+import { isLinkLocal } from '../../../common/model/net/ipv4.ts';
 
 /** A local address on a NIC that is up. */
 export interface OwnAddress {
@@ -54,7 +55,9 @@ const GRACE_MS = 1500;
 const ROTATION_MS = 5000;
 const MIN_BACKOFF_MS = 10_000;
 const MAX_BACKOFF_MS = 300_000;
-const NOT_SHARED = 2 ** 32;
+/** A NIC has a link-local address because nothing has answered on it, so any other shared segment ranks before it. */
+const LINK_LOCAL = 2 ** 32;
+const NOT_SHARED = LINK_LOCAL + 1;
 
 /** Formats an endpoint as `wg show` does, for example `10.0.0.5:7904`. */
 export function endpointText({ address, port }: { readonly address: string; readonly port: number }): string {
@@ -179,13 +182,14 @@ function soonest(ranked: readonly Endpoint[], path: Path): Endpoint | undefined 
   return ranked.toSorted((a, b) => until(a) - until(b))[0];
 }
 
-/** Returns the network number of the segment that we share with this endpoint, or {@link NOT_SHARED}. */
+/** Returns the network number of the segment that we share with this endpoint, or one of the two ranks above. */
 function segment(endpoint: Endpoint, ours: readonly OwnAddress[]): number {
   const shared = ours.some(
     ({ address, prefix }) =>
       prefix === endpoint.prefix && network(address, prefix) === network(endpoint.address, prefix),
   );
-  return shared ? network(endpoint.address, endpoint.prefix) : NOT_SHARED;
+  if (!shared) return NOT_SHARED;
+  return isLinkLocal(endpoint.address) ? LINK_LOCAL : network(endpoint.address, endpoint.prefix);
 }
 
 function network(address: string, prefix: number): number {

@@ -166,6 +166,12 @@ test('a peer that has failed over to another NIC is followed', (t) => {
   t.is(peer.miss(2), '10.1.0.2', 'the first endpoint is retried when the second fails too');
 });
 
+test('a link-local network ranks after any other that both members share', (t) => {
+  const ours = [own('169.254.0.1', 16), own('192.168.1.1')];
+  t.is(new Peer(ours, [at('169.254.0.2', 16), at('192.168.1.2')]).wg, '192.168.1.2');
+  t.is(new Peer(ours, [at('10.0.0.2'), at('169.254.0.2', 16)]).wg, '169.254.0.2');
+});
+
 test('a peer behind NAT keeps the endpoint that WireGuard learned', (t) => {
   const peer = new Peer([own('10.1.0.1')], [at('192.168.0.2')]);
   peer.candidates = { ...peer.candidates, actual: '10.1.0.77:40000' };
