@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import { TARBALL } from '../formats/package-list.ts';
+import { TARBALL } from '#runtime/common/model/image/package-list.ts';
 
 /** The files that belong to a kernel image. All paths are absolute. */
 export interface KernelFiles {

@@ -3,7 +3,7 @@ import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { execa } from 'execa';
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import { checkKernel, type KernelFinding } from '#runtime/common/model/kernel-needs.ts';
+import { checkDrivers, checkKernel, type KernelFinding } from '#runtime/common/model/kernel-needs.ts';
 import type { BzImage } from '../../formats/bz-image.ts';
 import { embeddedConfig, type KernelConfig, payloadFormat, unpackPayload } from '../../formats/kernel-config.ts';
 import type { ModuleIndex } from '../../formats/modules-files.ts';
@@ -63,9 +63,11 @@ export async function inspectKernel(
   const config = configFile ?? (code && embeddedConfig(code));
   const index = hasModules ? await indexModules(tools, scratch, release) : undefined;
   const names = new Set([...(index?.paths.keys() ?? []), ...(index?.builtin ?? [])]);
+  const facts = { release, signed, ...(config ? { config } : {}), ...(config || index ? { modules: names } : {}) };
   const findings = [
     ...(config ? checkDecompressors(config, compress) : code && !index ? checkBuiltInRoot(code) : []),
-    ...checkKernel({ release, signed, ...(config ? { config } : {}), ...(config || index ? { modules: names } : {}) }),
+    ...checkKernel(facts),
+    ...(source.arch === 'i586' ? [] : checkDrivers(facts)),
   ];
   const modules = index && { root: scratch, index };
   return {

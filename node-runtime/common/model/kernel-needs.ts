@@ -173,6 +173,45 @@ const NEEDS: readonly Need[] = [
   },
 ];
 
+/** The drivers that most PCs need. `plumpos boot` has virtio devices, so it does not show that one is missing. */
+const COMMON_DRIVERS: Readonly<Record<string, readonly Option[]>> = {
+  NIC: [
+    o('E1000', 'e1000'),
+    o('E1000E', 'e1000e'),
+    o('IGB', 'igb'),
+    o('IGC', 'igc'),
+    o('R8169', 'r8169'),
+    o('TIGON3', 'tg3'),
+    o('ALX', 'alx'),
+    o('SKY2', 'sky2'),
+    o('USB_RTL8152', 'r8152'),
+  ],
+  USB: [
+    o('USB_XHCI_PCI', 'xhci_pci'),
+    o('USB_EHCI_PCI', 'ehci_pci'),
+    o('USB_STORAGE', 'usb_storage'),
+    o('USB_UAS', 'uas'),
+    o('USB_HID', 'usbhid'),
+  ],
+  disk: [
+    o('SATA_AHCI', 'ahci'),
+    o('ATA_PIIX', 'ata_piix'),
+    o('BLK_DEV_SR', 'sr_mod'),
+    o('BLK_DEV_NVME', 'nvme'),
+    o('MMC_SDHCI_PCI', 'sdhci_pci'),
+  ],
+};
+
+/** Warns of the common drivers of 64-bit PCs that a kernel lacks. */
+export function checkDrivers(facts: KernelFacts): KernelFinding[] {
+  return Object.entries(COMMON_DRIVERS).flatMap(([kind, drivers]): KernelFinding[] => {
+    const absent = drivers.filter((driver) => has(driver, facts) === false);
+    const missing = absent.map(({ option }) => `CONFIG_${option}`);
+    const text = `PCs that need ${absent.map(({ module }) => module).join(', ')} cannot use that hardware (missing: ${missing.join(', ')})`;
+    return absent.length === 0 ? [] : [{ level: 'warning', feature: `${kind} drivers`, missing, text }];
+  });
+}
+
 /** Checks a kernel against {@link NEEDS}. If neither its configuration nor its modules are known, it gets a warning. */
 export function checkKernel(facts: KernelFacts): KernelFinding[] {
   const findings = facts.config || facts.modules ? NEEDS.flatMap((need) => checkNeed(need, facts)) : [unknownKernel()];
