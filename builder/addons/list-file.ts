@@ -4,7 +4,7 @@ import { open, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { decodeText, utf16Encoding } from '#runtime/common/base/decode-text.ts';
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import { type ListEntry, parsePackageList, TARBALL } from '../formats/package-list.ts';
+import { type ListEntry, parsePackageList, TARBALL } from '#runtime/common/model/image/package-list.ts';
 import { type AddonRecord, readAddonRecord } from './addon-record.ts';
 
 const MAX_LIST_BYTES = 1024 * 1024;

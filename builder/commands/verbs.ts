@@ -4,7 +4,6 @@ import { benchVerb, soakVerb } from './bench.ts';
 import { bootVerb } from './boot.ts';
 import { buildVerb } from './build.ts';
 import { checkVerb } from './check.ts';
-import { inspectVerb } from './inspect.ts';
 import { labVerb } from './lab.ts';
 import { packageVerb } from './package.ts';
 import { releaseVerb } from './release.ts';
@@ -14,7 +13,6 @@ export const builderVerbs: readonly Verb[] = [
   buildVerb,
   packageVerb,
   releaseVerb,
-  inspectVerb,
   bootVerb,
   labVerb,
   checkVerb,

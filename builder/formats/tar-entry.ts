@@ -1,7 +1,7 @@
 // Decodes a tar header into an entry of a root file system, and rejects whatever could not be reproduced exactly.
 import type { Header } from 'tar-stream';
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import { printable } from './printable.ts';
+import { printable } from '#runtime/common/base/printable.ts';
 
 /** A tar entry that can be installed in a root file system. */
 export interface TarEntry {

@@ -4,7 +4,7 @@ import { open, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { PlumpError } from '#runtime/common/base/errors.ts';
 import { openIso } from '#runtime/common/model/image/iso.ts';
-import { readAt } from '../host/read-at.ts';
+import { readAt } from '#runtime/common/model/image/read-at.ts';
 import { type Arch, OUTPUTS } from '../plan/arch.ts';
 
 export interface OwnImage {
@@ -13,6 +13,8 @@ export interface OwnImage {
   readonly arch: Arch;
   /** The kernel names in menu order. The first is the default. */
   readonly kernels: readonly string[];
+  /** Its join code, unless it was built without one. */
+  readonly join: string | undefined;
 }
 
 /**
@@ -40,7 +42,8 @@ export async function readOwnImage(iso: string): Promise<OwnImage> {
     throw new PlumpError('PLUMP_IMAGE', `${iso} is not an image of PlumpOS`, { hint: './plumpos build makes one' });
   const menu = (await image?.file('isolinux/isolinux.cfg'))?.toString() ?? '';
   const arch = (await image?.file('plumpos/arch'))?.toString().trim() === 'i586' ? 'i586' : 'amd64';
-  return { id, arch, kernels: [...menu.matchAll(/^LABEL ([\w.]+)$/gm)].map(([, name = '']) => name) };
+  const { join } = JSON.parse((await image?.file('plumpos/config.json'))?.toString() ?? '{}') as { join?: string };
+  return { id, arch, join, kernels: [...menu.matchAll(/^LABEL ([\w.]+)$/gm)].map(([, name = '']) => name) };
 }
 
 const MAX_KERNEL_BYTES = 256 * 2 ** 20;

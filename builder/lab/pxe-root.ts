@@ -33,7 +33,7 @@ export async function serveScratch(
   const named = (text: string, line: RegExp, choice: string) =>
     kernel === undefined ? text : text.replace(line, () => `${choice}${kernel}`);
   await change('plumpos.ipxe', (text) =>
-    named(text, /^(?:choose|set kernel) .*$/m, 'set kernel ').replace(/^set append.*$/m, () => `set append ${append}`),
+    named(text, /^set kernel .*$/m, 'set kernel ').replace(/^set append.*$/m, () => `set append ${append}`),
   );
   // The 32-bit image has no GRUB.
   if (existsSync(path.join(pxe, 'grub')))

@@ -1,6 +1,6 @@
 // Limits the size and the number of entries of all add-ons together.
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import { printable } from '../formats/printable.ts';
+import { printable } from '#runtime/common/base/printable.ts';
 import type { TarEntry } from '../formats/tar-entry.ts';
 
 /** All add-ons become one file on the medium, and an ISO 9660 extent holds less than 4 GiB. */

@@ -1,6 +1,6 @@
 // Decides which add-on owns each path of the image, and rejects conflicts between add-ons and the base system.
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import { printable } from '../formats/printable.ts';
+import { printable } from '#runtime/common/base/printable.ts';
 import type { TarEntry } from '../formats/tar-entry.ts';
 
 /** The type of a path in the base system, which is the image without add-ons. */

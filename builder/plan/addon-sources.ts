@@ -3,8 +3,8 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { decodeText } from '#runtime/common/base/decode-text.ts';
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import { type ListEntry, parsePackageList, TARBALL } from '../formats/package-list.ts';
-import { printable } from '../formats/printable.ts';
+import { type ListEntry, parsePackageList, TARBALL } from '#runtime/common/model/image/package-list.ts';
+import { printable } from '#runtime/common/base/printable.ts';
 import { MAX_ADDON_BYTES, TOO_LARGE_HINT } from './addon-limits.ts';
 
 /** A tarball to install, with the line that lists it. */

@@ -1,7 +1,7 @@
 // Finds add-on files that will be in the image but will not work on a node.
 import path from 'node:path';
 import type { ElfNeeds } from '../formats/elf-needed.ts';
-import { printable } from '../formats/printable.ts';
+import { printable } from '#runtime/common/base/printable.ts';
 import type { TarEntry } from '../formats/tar-entry.ts';
 import type { BaseKind, Layer, Owners } from './addon-owners.ts';
 import type { Arch } from './arch.ts';

@@ -1,7 +1,7 @@
 // Moves the bin/, sbin/, lib/ and lib64/ entries of an add-on below usr/, where the image's links of those names point.
 import path from 'node:path';
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import { printable } from '../formats/printable.ts';
+import { printable } from '#runtime/common/base/printable.ts';
 import type { TarEntry } from '../formats/tar-entry.ts';
 
 /** Returns the real location of a path that is relative to `/`. */

@@ -1,12 +1,13 @@
 // Tests `plumpos inspect` on the real image, and on damaged and foreign ones.
-import { copyFileSync, readFileSync, truncateSync } from 'node:fs';
+import { copyFileSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import path from 'node:path';
 import test from 'ava';
 import { openIso } from '#runtime/common/model/image/iso.ts';
-import { readAt } from '#builder/host/read-at.ts';
+import { readAt } from '#runtime/common/model/image/read-at.ts';
 import { finalFolder } from '../helpers/builder/boots.ts';
 import { Workplace } from '../helpers/builder/workplace.ts';
+import { testTools } from '../helpers/common/test-tools.ts';
 
 const iso = path.join(finalFolder, 'plumpos.iso');
 const manifest = JSON.parse(readFileSync(path.join(finalFolder, 'manifest.json'), 'utf8'));
@@ -46,15 +47,30 @@ test('inspect names a damaged file, and refuses a truncated, foreign or missing 
   await refuses('missing.iso', /does not exist/);
 });
 
+test('inspect reads a stick, raw or as a directory of files', async (t) => {
+  using place = new Workplace();
+  copyFileSync(iso, place.path('stick'));
+  truncateSync(place.path('stick'), 2 ** 28);
+  await (await testTools('image')).run('xorriso', [
+    '-osirrox',
+    'on',
+    '-indev',
+    iso,
+    '-extract',
+    '/',
+    place.path('files'),
+  ]);
+  for (const name of ['stick', 'files'])
+    t.regex((await place.run('inspect', name)).stdout, /correct for all \d+ files/);
+  rmSync(place.path('files/plumpos/root.squashfs'));
+  t.regex((await place.run('inspect', 'files')).stderr, /is damaged: plumpos\/root.squashfs/);
+});
+
 test('inspect reads an image that has no contents.json, as the first release wrote it', async (t) => {
   using place = new Workplace();
-  const bytes = readFileSync(iso);
-  const directories = bytes
-    .subarray(0, 200_000)
-    .toString('latin1')
-    .replace(/contents\.json|CONTENTS\.JSO/g, (name) => `X${name.slice(1)}`);
-  bytes.write(directories, 'latin1');
-  place.write('old.iso', bytes);
+  place.write('boot.msg', `  ${manifest.kernels[0].name}   Linux ${manifest.kernels[0].release}\n`);
+  const changes = ['-rm', '/plumpos/contents.json', '--', '-map', place.path('boot.msg'), '/isolinux/boot.msg'];
+  await (await testTools('image')).run('xorriso', ['-indev', iso, '-outdev', place.path('old.iso'), ...changes]);
   const found = JSON.parse((await place.run('inspect', 'old.iso', '--json')).stdout);
   t.like(found, { image: manifest.image, key: true, filesChecked: 0, checksumFile: null });
   t.deepEqual(found.kernels, [{ name: manifest.kernels[0].name, release: manifest.kernels[0].release }]);

@@ -6,7 +6,7 @@ import { openIso } from '#runtime/common/model/image/iso.ts';
 import { embeddedConfig, unpackPayload } from '#builder/formats/kernel-config.ts';
 import { readModuleInfo } from '#builder/formats/kernel-module.ts';
 import { hardenSoftDeps, moduleClosure, readModuleIndex } from '#builder/formats/modules-files.ts';
-import { parsePackageList } from '#builder/formats/package-list.ts';
+import { parsePackageList } from '#runtime/common/model/image/package-list.ts';
 import { readTar } from '#builder/formats/tarball.ts';
 import { resolveOwners } from '#builder/plan/addon-owners.ts';
 import { PlumpError } from '#runtime/common/base/errors.ts';

@@ -12,7 +12,7 @@ import { readListedAddons } from '../../addons/list-file.ts';
 import { missingInterpreters } from '../../addons/missing-interpreters.ts';
 import { cacheFolder } from '../../cache/cache-folder.ts';
 import { StepCache } from '../../cache/step-cache.ts';
-import { printable } from '../../formats/printable.ts';
+import { printable } from '#runtime/common/base/printable.ts';
 import { withCurrentPackages } from '../../host/apt/moving-archive.ts';
 import type { Tools } from '../../host/tool-tree.ts';
 import { BUILD_OPTIONS, type BuildOptions } from '../../plan/build-options.ts';

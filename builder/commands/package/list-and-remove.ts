@@ -6,7 +6,7 @@ import { EXIT, PlumpError } from '#runtime/common/base/errors.ts';
 import { defineVerb } from '#runtime/common/cli/verb.ts';
 import { removeAddons } from '../../addons/install-addon.ts';
 import { type ListedAddon, readListedAddons } from '../../addons/list-file.ts';
-import { printable } from '../../formats/printable.ts';
+import { printable } from '#runtime/common/base/printable.ts';
 import { lockList, PACKAGE_OPTIONS } from './common.ts';
 
 export const listVerb = defineVerb({

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { PlumpError } from '#runtime/common/base/errors.ts';
 import { type AptSource, parseDeb822, parseOneLine } from '../../formats/apt-sources.ts';
-import { printable } from '../../formats/printable.ts';
+import { printable } from '#runtime/common/base/printable.ts';
 import { debianKeys } from './debian-keyring.ts';
 import { likeliestDebian } from './debian-likelihood.ts';
 import { CURRENT_SNAPSHOT, expiryFields, securityBeside } from './snapshots.ts';

@@ -1,11 +1,8 @@
 // Finds the build outputs and the join code that a lab starts with.
 
-import { open } from 'node:fs/promises';
 import path from 'node:path';
 import { PlumpError } from '#runtime/common/base/errors.ts';
-import { openIso } from '#runtime/common/model/image/iso.ts';
 import { readKeyIfThere } from '../../host/cluster-key.ts';
-import { readAt } from '../../host/read-at.ts';
 import { type Arch, OUTPUTS } from '../../plan/arch.ts';
 import { checkPxe, readOwnImage } from '../own-image.ts';
 
@@ -36,7 +33,12 @@ export async function readLabImage(iso: string, keyFile: string, arch: Arch = 'a
   const pxe = path.join(out, OUTPUTS[arch].pxe);
   await checkPxe(pxe, iso, image);
   const head = path.join(out, 'head.tar.zst');
-  return { iso, pxe, head, ...(await joinCode(iso, keyFile)) };
+  const join = image.join ?? (await readKeyIfThere(keyFile));
+  if (join === undefined)
+    throw new PlumpError('PLUMP_KEY', `${iso} holds no cluster secret, and there is no ${keyFile}`, {
+      hint: "build it without --no-key, or 'plumpos key new' makes a key",
+    });
+  return { iso, pxe, head, join, joinInIso: image.join !== undefined };
 }
 
 /** Finds the 32-bit image beside the 64-bit one. @throws PlumpError PLUMP_KEY if it belongs to another cluster. */
@@ -46,16 +48,4 @@ export async function read32BitImage(main: LabImage, keyFile: string): Promise<L
   throw new PlumpError('PLUMP_KEY', `${image.iso} and ${main.iso} hold different cluster secrets`, {
     hint: 'build both images again with the same cluster.key',
   });
-}
-
-async function joinCode(iso: string, keyFile: string): Promise<Pick<LabImage, 'join' | 'joinInIso'>> {
-  await using file = await open(iso);
-  const image = await openIso(readAt(file));
-  const config = JSON.parse((await image?.file('plumpos/config.json'))?.toString() ?? '{}') as { join?: string };
-  const join = config.join ?? (await readKeyIfThere(keyFile));
-  if (join === undefined)
-    throw new PlumpError('PLUMP_KEY', `${iso} holds no cluster secret, and there is no ${keyFile}`, {
-      hint: "build it without --no-key, or 'plumpos key new' makes a key",
-    });
-  return { join, joinInIso: config.join !== undefined };
 }

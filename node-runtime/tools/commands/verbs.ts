@@ -37,6 +37,7 @@ import { sweepsVerb } from './sweeps.ts';
 import { topVerb } from './jobs/top.ts';
 import { tuneVerb } from './cluster/tune.ts';
 import { webVerb } from './web.ts';
+import { inspectVerb } from './inspect.ts';
 
 /**
  * A module that only one command needs is imported when that command runs. On a slow PC, loading them all would take a
@@ -83,6 +84,7 @@ export const toolVerbs: readonly Verb[] = [
   joinVerb,
   leaveVerb,
   keyVerb,
+  inspectVerb,
   serveVerb,
   admitVerb,
   offVerb,

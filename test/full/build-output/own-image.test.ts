@@ -6,7 +6,7 @@ import { hash } from 'node:crypto';
 import { stripVTControlCharacters } from 'node:util';
 import test from 'ava';
 import { openIso } from '#runtime/common/model/image/iso.ts';
-import { readAt } from '#builder/host/read-at.ts';
+import { readAt } from '#runtime/common/model/image/read-at.ts';
 import { run } from '#builder/host/exec.ts';
 import { openTools } from '#builder/host/open-tools.ts';
 import type { Manifest } from '#runtime/common/model/manifest.ts';
@@ -198,7 +198,7 @@ async function ownBuild(): Promise<string[]> {
 
 /** On a debug image, the s key opens a root shell without a password, on the screen and on the serial console. */
 async function openShell(vm: Vm): Promise<void> {
-  await screenWith(vm, /Keys:.*s root shell/);
+  await screenWith(vm, /Keys:.*s shell/);
   await typeText(vm.qmp, 's');
   await screenWith(vm, /^[/~] #\s*$/m);
   await typeText(vm.qmp, 'echo $(id -un) at $(tty)\n');

@@ -1,22 +1,21 @@
 // Reads what a PlumpOS image says about itself, and verifies its checksums.
-import { existsSync, readFileSync } from 'node:fs';
+import { createReadStream, existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import path from 'node:path';
-import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
-import { hashFile } from '../cache/hash-files.ts';
-import { listedChecksum } from '#runtime/common/model/image/checksum-list.ts';
-import { type IsoImage, openIso } from '#runtime/common/model/image/iso.ts';
+import { messageOf, PlumpError } from '../../../common/base/errors.ts';
+import { listedChecksum } from '../../../common/model/image/checksum-list.ts';
+import { type IsoImage, openIso } from '../../../common/model/image/iso.ts';
 import {
   CONTENTS_FILE,
   contentsChecksum,
   decodeContents,
   type IsoContents,
-} from '#runtime/common/model/image/iso-contents.ts';
-import { parsePackageList } from '../formats/package-list.ts';
-import { OUTPUTS } from '../plan/arch.ts';
-import { readAt } from './read-at.ts';
+} from '../../../common/model/image/iso-contents.ts';
+import { parsePackageList } from '../../../common/model/image/package-list.ts';
+import { readAt } from '../../../common/model/image/read-at.ts';
 
 const MAX_TEXT_BYTES = 4 * 2 ** 20;
+const CONFIG_FILE = 'plumpos/config.json';
 
 /** What `plumpos inspect --json` prints. An image of release 7.0.0-alpha.1 has only the required fields. */
 export interface Inspection extends Partial<Omit<IsoContents, 'files' | 'format'>> {
@@ -36,17 +35,28 @@ export interface Inspection extends Partial<Omit<IsoContents, 'files' | 'format'
   readonly damaged: readonly string[];
 }
 
-/** `file` may be a USB stick or CD drive. @throws PlumpError PLUMP_IMAGE if it is no PlumpOS image, or is unreadable */
+/** The files of an image. */
+interface Medium {
+  readonly bytes: number;
+  textOf(name: string): Promise<string | undefined>;
+  /** Returns undefined if the file is missing. */
+  contentsOf(name: string): Promise<AsyncIterable<Uint8Array> | undefined>;
+  /** Whether the file must be as the build has made it. */
+  isKept(name: string): boolean;
+}
+
+/** `file` may be a USB stick or CD drive, or a directory with the image's files. @throws PlumpError PLUMP_IMAGE if it is no PlumpOS image, or is unreadable */
 export async function inspectIso(file: string): Promise<Inspection> {
   const refuse = (problem: string) => new PlumpError('PLUMP_IMAGE', `${file} ${problem}`);
   try {
+    if (existsSync(path.join(file, CONFIG_FILE))) return await inspect(file, filesIn(file));
     await using handle = await open(file);
     const iso = await openIso(readAt(handle));
     if (iso === undefined) throw refuse('is not an ISO image');
     if (iso.volume !== 'PLUMPOS') throw refuse(`is not a PlumpOS image: its volume is ${JSON.stringify(iso.volume)}`);
     if ((await readAt(handle)(iso.size - 1, 1)).length === 0)
       throw refuse(`is truncated: it should have ${iso.size} bytes`);
-    return await inspect(file, handle, iso);
+    return await inspect(file, filesOf(iso, handle));
   } catch (error) {
     if (error instanceof PlumpError && error.code === 'PLUMP_IMAGE') throw error;
     const { code } = error as NodeJS.ErrnoException;
@@ -59,24 +69,48 @@ export async function inspectIso(file: string): Promise<Inspection> {
   }
 }
 
-async function inspect(file: string, handle: FileHandle, iso: IsoImage): Promise<Inspection> {
-  const textOf = async (name: string) => (await iso.file(name, MAX_TEXT_BYTES))?.toString();
-  const config = JSON.parse((await textOf('plumpos/config.json')) ?? '') as Readonly<Record<string, unknown>>;
+function filesOf(iso: IsoImage, handle: FileHandle): Medium {
+  return {
+    bytes: iso.size,
+    textOf: async (name) => (await iso.file(name, MAX_TEXT_BYTES))?.toString(),
+    contentsOf: (name) => iso.locate(name).then((extent) => extent && chunks(handle, extent.start, extent.length)),
+    isKept: () => true,
+  };
+}
+
+/** Tools such as Rufus replace the boot loader and change its menu. */
+function filesIn(directory: string): Medium {
+  const existing = (name: string) => [path.join(directory, name)].find((file) => existsSync(file));
+  const entries = readdirSync(directory, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+  return {
+    bytes: entries.reduce((sum, { parentPath, name }) => sum + statSync(path.join(parentPath, name)).size, 0),
+    textOf: async (name) => existing(name) && readFileSync(path.join(directory, name), 'utf8'),
+    contentsOf: async (name) =>
+      existing(name) === undefined ? undefined : createReadStream(path.join(directory, name)),
+    isKept: (name) => /^plumpos\/[^/]+$|^boot\/[^/]+\/(vmlinuz|initrd\.img)$/.test(name),
+  };
+}
+
+async function inspect(file: string, medium: Medium): Promise<Inspection> {
+  const textOf = (name: string) => medium.textOf(name);
+  const config = JSON.parse((await textOf(CONFIG_FILE)) ?? '') as Readonly<Record<string, unknown>>;
   const described = await textOf(CONTENTS_FILE);
   const contents = described === undefined ? undefined : decodeContents(JSON.parse(described), CONTENTS_FILE);
-  const { files = [], format: _format, ...facts } = contents ?? { format: 1, ...(await readMenu(textOf)) };
+  const { files: listed = [], format: _format, ...facts } = contents ?? { format: 1, ...(await readMenu(textOf)) };
+  const files = listed.filter(({ path: name }) => medium.isKept(name));
   const damaged: string[] = [];
   for (const { path: name, sha256 } of files) {
-    const extent = await iso.locate(name);
-    const found = extent && (await contentsChecksum(name, chunks(handle, extent.start, extent.length)));
+    const bytes = await medium.contentsOf(name);
+    const found = bytes && (await contentsChecksum(name, bytes));
     if (found !== sha256) damaged.push(name);
   }
   const beside = checksumBeside(file);
-  if (beside !== undefined && beside.sha256 !== (await hashFile(file))) damaged.push(path.basename(file));
+  if (beside !== undefined && beside.sha256 !== (await contentsChecksum('', createReadStream(file))))
+    damaged.push(path.basename(file));
   return {
     image: String(config['image']),
     version: String(config['version']),
-    bytes: iso.size,
+    bytes: medium.bytes,
     ...facts,
     key: config['join'] !== undefined,
     rootShell: config['rootShell'] === undefined ? 'none' : config['rootShell'] === 'open' ? 'open' : 'password',
@@ -98,10 +132,10 @@ async function readMenu(textOf: (name: string) => Promise<string | undefined>) {
 }
 
 function checksumBeside(iso: string): { readonly file: string; readonly sha256: string } | undefined {
-  const names = Object.values(OUTPUTS).find((output) => output.iso === path.basename(iso));
-  const file = path.join(path.dirname(iso), names?.checksums ?? '');
-  if (names === undefined || !existsSync(file)) return undefined;
-  const sha256 = listedChecksum(readFileSync(file, 'latin1'), names.iso);
+  const [name, suffix = ''] = /^plumpos(-i586)?\.iso$/.exec(path.basename(iso)) ?? [];
+  const file = path.join(path.dirname(iso), `SHA256SUMS${suffix}`);
+  if (name === undefined || !existsSync(file)) return undefined;
+  const sha256 = listedChecksum(readFileSync(file, 'latin1'), name);
   return sha256 === undefined ? undefined : { file, sha256 };
 }
 

@@ -1,5 +1,5 @@
 // Makes untrusted names safe to show in messages.
-import { withoutControls } from '#runtime/common/base/controls.ts';
+import { withoutControls } from './controls.ts';
 
 /** Replaces control characters with `?` and shortens the text to 80 characters. */
 export function printable(text: string): string {

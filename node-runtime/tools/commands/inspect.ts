@@ -1,29 +1,31 @@
 // `plumpos inspect`: prints what an image contains, and verifies its checksums.
 import path from 'node:path';
-import { withoutControls } from '#runtime/common/base/controls.ts';
-import { EXIT, PlumpError } from '#runtime/common/base/errors.ts';
-import { defineVerb } from '#runtime/common/cli/verb.ts';
-import { type Inspection, inspectIso } from '../host/inspect-iso.ts';
+import { withoutControls } from '../../common/base/controls.ts';
+import { EXIT, PlumpError } from '../../common/base/errors.ts';
+import { defineVerb } from '../../common/cli/verb.ts';
+import type { Inspection } from './inspect/inspect-iso.ts';
 
 const ROOT_SHELL = { none: 'none', open: 'open to anyone at the console', password: 'with a password' } as const;
 
 export const inspectVerb = defineVerb({
   name: 'inspect',
-  group: 'On the workstation',
+  group: 'Cluster',
   summary: 'show what an image contains, and verify its checksums',
   words: '[ISO]',
   maxWords: 1,
   details: `\
-ISO is final/plumpos.iso by default, and may be a USB stick or a CD drive. The exit status is 78 if it is damaged or
-is no PlumpOS image. The checksums detect damage, not tampering. The cluster key is never printed.`,
+ISO is final/plumpos.iso by default, and may be a USB stick, a CD drive, or the directory of a stick with copied
+files. The exit status is 78 if it is damaged or is no PlumpOS image. The checksums detect damage, not tampering.
+The cluster key is never printed.`,
   examples: ['plumpos inspect', 'sudo plumpos inspect /dev/sdb'],
   options: { json: { type: 'flag', help: 'print one JSON object' } },
   async run({ values, positionals: [file = 'final/plumpos.iso'], io }) {
+    const { inspectIso } = await import('./inspect/inspect-iso.ts');
     const found = await inspectIso(path.resolve(io.cwd, file));
     io.out(values.json ? `${JSON.stringify(found)}\n` : inspectionText(found));
     if (found.damaged.length === 0) return EXIT.done;
     throw new PlumpError('PLUMP_IMAGE', `${file} is damaged: ${withoutControls(found.damaged.join(', '), '?')}`, {
-      hint: 'copy or build it again',
+      hint: 'write, copy or build it again',
     });
   },
 });

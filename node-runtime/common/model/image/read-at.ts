@@ -1,6 +1,6 @@
 // Adapts an open file to the random-access interface of the ISO reader.
 import type { FileHandle } from 'node:fs/promises';
-import type { ReadAt } from '#runtime/common/model/image/iso.ts';
+import type { ReadAt } from './iso.ts';
 
 export function readAt(file: FileHandle): ReadAt {
   return async (offset, length) => {

@@ -1,6 +1,6 @@
 // Parses `packages/list`, which names the add-on tarballs of an image in installation order.
-import { PlumpError } from '#runtime/common/base/errors.ts';
-import { printable } from './printable.ts';
+import { PlumpError } from '../../base/errors.ts';
+import { printable } from '../../base/printable.ts';
 
 /** One add-on of `packages/list`. */
 export interface ListEntry {

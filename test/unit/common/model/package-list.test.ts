@@ -1,6 +1,6 @@
 // Tests the parser of packages/list.
 import test from 'ava';
-import { parsePackageList } from '#builder/formats/package-list.ts';
+import { parsePackageList } from '#runtime/common/model/image/package-list.ts';
 
 const sum = 'ab'.repeat(32);
 
