@@ -1,7 +1,7 @@
 // Boots an image in a virtual PC from CD, USB, the network or a direct kernel.
 
 import { readKeyIfThere } from '../host/cluster-key.ts';
-import { SERIAL_CONSOLE } from '../plan/boot-menu.ts';
+import { kernelOfItem, SERIAL_CONSOLE } from '../plan/boot-menu.ts';
 import { type BootRequest, bootSpec, checkBootRequest } from './boot-request.ts';
 import { BootWatch, type ReachedPhase } from './boot-watch.ts';
 import { PlumpError } from '#runtime/common/base/errors.ts';
@@ -50,7 +50,7 @@ export async function bootImage(
 /** @throws PlumpError PLUMP_KERNEL for a name that is not in the menu */
 function kernelName({ kernels }: OwnImage, { iso, kernel, medium }: BootRequest): string {
   const [first = ''] = kernels;
-  const plain = kernel?.replace(/-serial$/, '') ?? first;
+  const plain = kernel === undefined || kernels.includes(kernel) ? (kernel ?? first) : kernelOfItem(kernel);
   // The other media always have the serial console.
   if (kernels.includes(plain)) return medium === 'cd' || medium === 'usb' ? (kernel ?? first) : plain;
   throw new PlumpError('PLUMP_KERNEL', `${iso} has no kernel called '${kernel}'`, {

@@ -7,7 +7,6 @@ import type { BootMenu } from '../plan/boot-menu.ts';
 /** The template of each generated configuration file. */
 const MENU_TEMPLATES = {
   isolinux: 'isolinux.cfg.hbs',
-  isolinuxText: 'boot.msg.hbs',
   grub: 'grub.cfg.hbs',
   grubNet: 'grub-net.cfg.hbs',
   pxelinux: 'pxelinux.cfg.hbs',

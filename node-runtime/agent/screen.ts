@@ -6,6 +6,7 @@ import { type NodeView, isLiving } from '../common/model/member/member.ts';
 import { nicStateText } from '../common/display/nic-text.ts';
 import type { Status } from '../common/model/member/status.ts';
 import { replaceFile } from '../system/linux/files/replace-file.ts';
+import { joinedText } from '../common/display/joined-text.ts';
 
 const ROWS = 20;
 const COLUMNS = 78;
@@ -62,8 +63,8 @@ function addressLines({ nics, driverlessNics = [] }: Status): string[] {
   return shown.map((line, i) => `  ${(i === 0 ? 'address' : '').padEnd(8)}  ${line}`);
 }
 
-function stateText({ phase, hasSecret }: Status): string {
-  if (phase === 'joined') return 'joined: in the cluster';
+function stateText({ phase, hasSecret, members }: Status): string {
+  if (phase === 'joined') return joinedText(members);
   if (phase === 'left') return "left the cluster ('plumpos join' or a reboot brings it back)";
   if (phase === 'leaving') return 'leaving the cluster';
   return hasSecret ? 'not in the cluster yet' : 'ready, but in no cluster: it has no cluster secret';

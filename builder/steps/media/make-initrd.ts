@@ -12,6 +12,8 @@ export interface InitrdParts {
   readonly name: string;
   /** The image id, for /etc/plumpos/id. The initrd accepts only a medium with the same id. */
   readonly image: string;
+  /** The MD5 sums of the layers by their names, for /etc/plumpos/sums. An old CPU computes no other sum as fast. */
+  readonly sums: Readonly<Record<string, string>>;
   /** The path of the static busybox. */
   readonly busybox: string;
   /** The path of rootfs/initrd, which contains /init and its scripts. */
@@ -35,6 +37,12 @@ export async function makeInitrd(parts: InitrdParts): Promise<Buffer> {
     { path: 'sbin/modprobe', kind: 'link', target: '../bin/busybox' },
     text('etc/plumpos/id', `${parts.image}\n`),
     text('etc/plumpos/kernel', `${parts.name}\n`),
+    text(
+      'etc/plumpos/sums',
+      Object.entries(parts.sums)
+        .map(([name, sum]) => `${sum} ${name}\n`)
+        .join(''),
+    ),
     ...(await ownFiles(parts.files, '')),
     ...(await moduleEntries(parts.modules)),
   ];

@@ -118,7 +118,6 @@ async function addBiosLoader(media: MediaContext, tree: TreeWriter, parts: Mediu
   await tree.copy('isolinux/isolinux.bin', media.tools.path('usr/lib/ISOLINUX/isolinux.bin'));
   await tree.copy('isolinux/ldlinux.c32', media.tools.path('usr/lib/syslinux/modules/bios/ldlinux.c32'));
   await tree.text('isolinux/isolinux.cfg', renderMenu('isolinux', parts.menu));
-  await tree.text('isolinux/boot.msg', renderMenu('isolinuxText', parts.menu));
 }
 
 /**

@@ -52,7 +52,7 @@ export async function makeMedia(context: BuildContext, report: StepReport): Prom
     cpuLevel: plan.options['cpu-level'] ?? '',
     append: plan.options.append.join(' '),
     wifi: sealedWifi(context, key?.code) ?? '',
-    recipe: 10,
+    recipe: 11,
   };
   context.identity = hash('sha256', JSON.stringify(inputs));
   // The head's tree is not part of the id, because its newer CRIU changes with Debian's testing suite.
@@ -149,7 +149,15 @@ async function mediumKernel(
 ): Promise<MediumKernel> {
   const { plan, work } = context;
   const initrd = path.join(work, `initrd-${kernel.name}.img`);
+  const layers = {
+    'root.squashfs': made(context, 'root'),
+    [`modules-${kernel.name}.squashfs`]: kernel.modules,
+    ...(context.addons !== undefined && { 'addons.squashfs': context.addons }),
+  };
+  const sums: Record<string, string> = {};
+  for (const [name, file] of Object.entries(layers)) sums[name] = hash('md5', await readFile(file));
   const bytes = await makeInitrd({
+    sums,
     name: kernel.name,
     image: id,
     busybox: busyboxOf(context),

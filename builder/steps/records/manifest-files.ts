@@ -7,7 +7,7 @@ import { PlumpError } from '#runtime/common/base/errors.ts';
 import type { ManifestFile } from '#runtime/common/model/manifest.ts';
 import { hashFile } from '../../cache/hash-files.ts';
 import { openIso } from '#runtime/common/model/image/iso.ts';
-import { readAt } from '../../host/read-at.ts';
+import { readAt } from '#runtime/common/model/image/read-at.ts';
 import { type BuildContext, made } from '../build-context.ts';
 import type { KernelPart } from '../build-context.ts';
 import { FILE_LIST } from '../kernel/kernel-part.ts';

@@ -45,10 +45,10 @@ test('a node copied to RAM runs without its CD, leaves the cluster and obeys the
   });
 });
 
-test('a PC with too little RAM says so and stops', async (t) => {
+test('a PC with too little RAM says so', async (t) => {
   await withBoot(t, { memoryMB: 112 }, async ({ boot: { vm, watch } }) => {
     await t.throwsAsync(watch.until('ready', late()), { message: /too little RAM/ });
-    const screen = await screenWith(vm, /The machine has stopped/);
+    const screen = await screenWith(vm, /The machine reboots in 120 s/);
     t.regex(screen, /too little RAM[\s\S]*needs a machine with at least/);
   });
 });

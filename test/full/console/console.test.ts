@@ -41,7 +41,7 @@ test('a node without a secret accepts an address, a root login, a join code and 
 
     await typeJoinCode(vm);
     await watch.until('joined', late());
-    await screenWith(vm, /state +joined: in the cluster/);
+    await screenWith(vm, /state +joined, but alone/);
     while (announcements(capture.file) === 0) await wait(500);
 
     t.deepEqual(await writesTo(vm.qmp, 'pcdisk'), [0, 0]);
@@ -71,7 +71,7 @@ async function useRootShell(vm: Vm): Promise<void> {
     ['root\r', /Password:/],
     [`${OTHER.password}\r`, /# ?$/],
     ['echo I am $(id -un) on $(hostname)\r', /^I am root on loft/],
-    ['exit\r', /s root shell/],
+    ['exit\r', /s shell/],
   ]);
 }
 

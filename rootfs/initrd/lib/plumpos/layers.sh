@@ -9,6 +9,9 @@ RESERVE_KB=160000
 NEEDS='PlumpOS needs a machine with at least 144 MB (240 MB when it starts by network).'
 NETWORK_NEEDS='PlumpOS needs 240 MB when it starts by network (192 MB with plumpos.root=), 144 MB from CD or stick.'
 
+REWRITE="Write the image again, best to another stick. 'plumpos inspect' verifies it."
+WRONG_RAM='If other PCs boot from it, the RAM of this one may be faulty.'
+
 # The figures of the 32-bit image are MIN_RAM_BY_ARCH in builder/plan/arch.ts.
 use_32_bit_limits() {
 	MIN_KB=28000
@@ -51,10 +54,20 @@ copy_to_ram() {
 	if [ "$wish" != 1 ] && [ $(($(memory_kb MemAvailable) - size)) -lt $RESERVE_KB ]; then return; fi
 	mkdir -p /ram
 	mount -t tmpfs -o "size=$((size + 1024))k" tmpfs /ram
-	cp $layers /ram/ || fail 'the medium cannot be read to its end' 'Write it again, or try another drive.'
+	cp $layers /ram/ || fail 'the medium is damaged: it cannot be read to its end' "$REWRITE"
 	folder=/ram
 	umount /source
 	medium=
+}
+
+# squashfs has no checksums, and a wrong bit can change a program without any error.
+verify_layers() {
+	while read -r sum name; do
+		[ "$(md5sum <"$folder/$name")" = "$sum  -" ] && continue
+		case $folder in /ram | /source/*) fail "the medium is damaged: $name has wrong bytes" "$REWRITE" "$WRONG_RAM" ;; esac
+		fail "the network boot files are damaged: $name has wrong bytes" \
+			'Copy all of pxe/ to the boot server again, from one build.' "$WRONG_RAM"
+	done </etc/plumpos/sums 2>/dev/null
 }
 
 # mount_squashfs FILE NAME: mounts FILE on /layers/NAME.

@@ -2,6 +2,7 @@
 
 # Loads a driver for every device that has a modalias. The kernel does not load them by itself.
 coldplug() {
+	has_drivers=1
 	# Separate the aliases with NUL, because xargs would interpret the quotes in vendor names such as INT'L.
 	find /sys/devices -name modalias -exec cat {} + 2>/dev/null | sort -u | tr '\n' '\0' | xargs -0 modprobe -a -q 2>/dev/null
 }
@@ -60,7 +61,7 @@ may_be_stick() {
 	case $searched in *" $1 "*) return 1 ;; esac
 	case $(readlink -f "/sys/class/block/${1##*/}") in
 		*/sr*) return 1 ;;
-		*/usb*) return 0 ;;
+		*/usb* | */mmc*) return 0 ;;
 	esac
 	[ $tries -ge 40 ]
 }
@@ -77,7 +78,7 @@ search_drives() {
 # The drive modules are loaded by name, because drives appear only after their controller's driver has loaded. A single
 # pass over the modaliases would miss sr_mod.
 find_medium() {
-	modprobe -a -q isofs sr_mod sd_mod usb_storage uas 2>/dev/null
+	modprobe -a -q isofs sr_mod sd_mod mmc_block usb_storage uas 2>/dev/null
 	tries=0
 	searched=
 	while [ $tries -lt 120 ]; do

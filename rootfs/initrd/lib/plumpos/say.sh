@@ -25,20 +25,28 @@ say() {
 	for console in $(consoles); do printf '%s\r\n' "$@" >"$console" 2>/dev/null; done
 }
 
-# phase NAME: reports boot progress to the serial consoles and the kernel log. It would only be noise on the screen.
+# phase NAME STEP: reports boot progress. The screen also shows the next step, so that it tells where a PC hangs.
 phase() {
 	echo "<6>plumpos: $1" >/dev/kmsg
 	for console in $(consoles); do
-		case $console in /dev/tty[0-9]*) ;; *) printf 'plumpos: %s\r\n' "$1" >"$console" 2>/dev/null ;; esac
+		case $console in
+			/dev/tty[0-9]*) printf 'plumpos: %-7s %s ...\r\n' "$1" "$2" ;;
+			*) printf 'plumpos: %s\r\n' "$1" ;;
+		esac >"$console" 2>/dev/null
 	done
 }
 
-# fail MESSAGE HINT...: stops the boot. The machine stays on so that the message can be read.
+# fail MESSAGE HINT...: stops the boot. The machine then waits for as long as after a kernel panic, and reboots.
 fail() {
 	what=$1
 	shift
 	echo "<4>plumpos: error $what" >/dev/kmsg
-	say '' "plumpos: error $what" "$@" 'The machine has stopped; nothing on its disks was touched.'
-	sync
+	seconds=$(cat /proc/sys/kernel/panic)
+	if [ "$seconds" -gt 0 ]; then next="reboots in $seconds s"; else next='has stopped'; fi
+	short_report >/tmp/report 2>/dev/null
+	say ''
+	while IFS= read -r line; do say "$line"; done </tmp/report
+	say '' "plumpos: error $what" "$@" "The machine $next; nothing on its disks was touched."
+	if [ "$seconds" -gt 0 ]; then sleep "$seconds" && reboot -f; fi
 	while :; do sleep 86400; done
 }
