@@ -5,12 +5,11 @@ import { PlumpError } from '../common/base/errors.ts';
 import type { EventRing } from '../common/events/events.ts';
 import type { History } from '../policy/history/history.ts';
 import { type JobCounts, JobMetrics } from '../common/model/job/job-metrics.ts';
-import type { ControlOps } from '../common/model/member/member-control.ts';
 import { type NodeView, withoutPredecessors } from '../common/model/member/member.ts';
 import type { Nics } from '../network/nic/nics.ts';
 import type { ObservedNics } from '../network/nic/observed-nics.ts';
 import type { SettingsFile } from '../policy/settings/job-settings.ts';
-import { controlMembers } from '../policy/settings/member-control.ts';
+import { askMembers, controlMembers } from '../policy/settings/member-control.ts';
 import { CachedChecks } from './cached-checks.ts';
 import type { Cluster } from './cluster/cluster.ts';
 import { serviceCounters } from './counters.ts';
@@ -20,6 +19,7 @@ import { JobsApi } from './jobs/jobs-api.ts';
 import { phaseOf, type StatusDeps, statusOf } from './member-status.ts';
 import type { NodeClock } from './cluster/node-clock.ts';
 import { hasEnded } from '../jobs/job/core/job-state.ts';
+import type { Jobs } from './jobs/jobs.ts';
 
 /** The services behind the API. */
 export interface AgentServices {
@@ -69,7 +69,13 @@ export function createAgentApi(services: AgentServices, stop: AbortSignal): Agen
     events,
     speed,
     jobs: createJobsApi(cluster, settings, clock),
-    control: async (request) => controlMembers(withoutPredecessors(cluster.views()), controlOf(cluster), request),
+    control: async (request) =>
+      controlMembers(withoutPredecessors(cluster.views()), jobsOf(cluster).controlAt, request),
+    async hardware(on, withReport) {
+      const members = withoutPredecessors(cluster.views()).filter(({ kind }) => on !== 'all' || kind === 'node');
+      const { hardwareAt } = jobsOf(cluster);
+      return await askMembers(members, on, (overlay) => hardwareAt(overlay).hardware(withReport));
+    },
     leave: () => cluster.leave(),
     join: (code) => cluster.join(code),
     setMap: (text) => cluster.setMap(text),
@@ -86,10 +92,10 @@ export function createAgentApi(services: AgentServices, stop: AbortSignal): Agen
   };
 }
 
-function controlOf({ session }: Cluster): (member: string) => ControlOps {
+function jobsOf({ session }: Cluster): Jobs {
   if (session?.jobs === undefined)
     throw new PlumpError('PLUMP_REFUSED', 'this member cannot reach others because it is not in a cluster');
-  return session.jobs.controlAt;
+  return session.jobs;
 }
 
 function jobCounts({ session }: Cluster): JobCounts {

@@ -10,6 +10,7 @@ import type { Shares } from '../../jobs/mfs/shares.ts';
 import type { Submissions } from '../../policy/submissions/submissions.ts';
 import type { JobsApi } from '../jobs/jobs-api.ts';
 import type { Speed } from '../../policy/balance/speed.ts';
+import type { HardwareResult } from '../../common/model/member/hardware.ts';
 
 /** The state and operations that the agent offers to local clients. */
 export interface AgentApi {
@@ -32,6 +33,8 @@ export interface AgentApi {
   setAddress(nic: string, cidr: string, gateway: string | undefined): Promise<void>;
   /** Reads or changes the settings of members, this one included. */
   control(request: ControlRequest): Promise<ControlResult[]>;
+  /** Asks these nodes. */
+  hardware(on: readonly string[] | 'all', withReport: boolean): Promise<HardwareResult[]>;
   readonly power: PowerApi;
   readonly jobs: JobsApi;
   readonly speed: Pick<Speed, 'view' | 'tune'>;

@@ -1,4 +1,4 @@
-// The routes of the local HTTP API that read and change the settings of other members.
+// The routes of the local HTTP API that read and change the settings of other members, and ask for their hardware.
 import { PlumpError } from '../../common/base/errors.ts';
 import { type ControlRequest, decodeControlRequest } from '../../common/model/member/member-control.ts';
 import { decodeBody } from './request-input.ts';
@@ -9,6 +9,15 @@ export const MEMBER_ROUTES: readonly Route[] = [
     method: 'GET',
     path: '/v1/members/ctl',
     run: async (api, { query }) => ({ json: await api.control({ on: query.get('on')?.split(',') ?? 'all' }) }),
+  },
+  {
+    method: 'GET',
+    path: '/v1/members/hardware',
+    async run(api, { query, uid }) {
+      if (query.has('report') && uid !== 0)
+        throw new PlumpError('PLUMP_DENIED', "only root may read a node's hardware report", { hint: 'use sudo' });
+      return { json: await api.hardware(query.get('on')?.split(',') ?? 'all', query.has('report')) };
+    },
   },
   {
     method: 'POST',

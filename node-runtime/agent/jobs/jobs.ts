@@ -30,6 +30,8 @@ import { startHost } from './start-host.ts';
 import { nodePower } from '../start-node-power.ts';
 import { startUpkeep } from './start-upkeep.ts';
 import { bringHome, expelGuests } from './sweep.ts';
+import type { HardwareOps } from '../../common/model/member/hardware.ts';
+import { nodeHardware } from '../node-hardware.ts';
 
 /** The running job services of a member. */
 export interface Jobs extends AsyncDisposable {
@@ -52,6 +54,7 @@ export interface Jobs extends AsyncDisposable {
   readonly controlAt: (member: string) => ControlOps;
   /** The same for its power. */
   readonly powerAt: (member: string) => PowerOps;
+  readonly hardwareAt: (member: string) => HardwareOps;
   /** Returns the operations on this member's power for the caller with this name or overlay address. */
   readonly powerFor: (sender: string) => PowerOps;
 }
@@ -94,7 +97,7 @@ async function startJobs(given: JobsDeps): Promise<Jobs> {
   const control = (sender: string) => controlFor({ ...deps, unfit, expel, bring: () => bringHome(home) }, sender);
   const { confirm } = services.use(await startMfs(deps, { jobs: () => home.jobs(), ask: client.confirm }));
   const power = (sender: string) => ownPower.opsFor(sender);
-  const operations = { control, power, load: () => loadAt(self), keep, confirm };
+  const operations = { control, power, hardware: nodeHardware(deps), load: () => loadAt(self), keep, confirm };
   services.use(serveMembers(deps, home, guard, { guests: receiver, ...operations }));
   await serveDeputies(services, deps, home, kernel, files);
   const owned = services.move();
@@ -110,6 +113,7 @@ async function startJobs(given: JobsDeps): Promise<Jobs> {
     unfit,
     controlAt: (member) => (member === self ? control(self) : client.control(member)),
     powerAt: (member) => (member === self ? power(self) : client.power(member)),
+    hardwareAt: (member) => (member === self ? operations.hardware : client.hardware(member)),
     powerFor: power,
     async [Symbol.asyncDispose]() {
       leaving = true;

@@ -10,6 +10,7 @@ import { type Claim, CONFIRM_CALL, type Confirmation } from '../../common/model/
 import { PORTS } from '../../common/model/net/ports.ts';
 import { POWER_CALLS, type PowerOps } from '../../common/model/member/power.ts';
 import { MemberConnection, type SentCall } from './member-connection.ts';
+import { HARDWARE_CALL, type HardwareOps } from '../../common/model/member/hardware.ts';
 
 export interface MemberClientDeps {
   connectTcp(address: string, port: number): Socket;
@@ -58,6 +59,10 @@ export class MemberClient implements Disposable {
 
   power(member: string): PowerOps {
     return this.#stub<PowerOps>(member, POWER_CALLS);
+  }
+
+  hardware(member: string): HardwareOps {
+    return this.#stub<HardwareOps>(member, { hardware: HARDWARE_CALL });
   }
 
   async load(member: string): Promise<MemberLoad> {

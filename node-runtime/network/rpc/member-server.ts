@@ -13,6 +13,7 @@ import { createImageServer, type ImageServerDeps } from './image-server.ts';
 import { LineReader } from './line-reader.ts';
 import { encodeRefusal, formatLine, MAX_LINE_BYTES, parseLine, type RpcLine, valueOf } from './rpc-line.ts';
 import { SenderBounds } from './sender-bounds.ts';
+import { HARDWARE_CALL, type HardwareOps } from '../../common/model/member/hardware.ts';
 
 /** The operations that a member offers. `sender` is the caller's overlay address, which WireGuard authenticates. */
 export interface MemberServerDeps extends ImageServerDeps {
@@ -23,6 +24,7 @@ export interface MemberServerDeps extends ImageServerDeps {
   readonly control?: (sender: string) => ControlOps;
   /** Without it, the member refuses the calls of `plumpos off` and `plumpos reboot`. */
   readonly power?: (sender: string) => PowerOps;
+  readonly hardware?: HardwareOps;
   /** Without it, this home's users get no rights in the /mfs of other members. */
   readonly confirm?: (sender: string, claim: Claim) => Confirmation;
   load(): Promise<MemberLoad>;
@@ -110,7 +112,8 @@ type Operation = (...args: readonly unknown[]) => Promise<unknown>;
 function callOf(deps: MemberServerDeps, sender: string, name: string): readonly [MemberCall, () => object] {
   if (Object.hasOwn(HOST_CALLS, name)) return [HOST_CALLS[name as keyof HostOps], () => deps.host(sender)];
   if (Object.hasOwn(HOME_CALLS, name)) return [HOME_CALLS[name as keyof HomeOps], () => deps.home(sender)];
-  const { control, power } = deps;
+  const { control, power, hardware } = deps;
+  if (hardware && name === 'hardware') return [HARDWARE_CALL, () => hardware];
   if (control && Object.hasOwn(CONTROL_CALLS, name))
     return [CONTROL_CALLS[name as keyof ControlOps], () => control(sender)];
   if (power && Object.hasOwn(POWER_CALLS, name)) return [POWER_CALLS[name as keyof PowerOps], () => power(sender)];

@@ -87,16 +87,25 @@ export function controlMembers(
   opsOf: (overlay: string) => ControlOps,
   { on, set, sweep }: ControlRequest,
 ): Promise<ControlResult[]> {
-  const chosen = on === 'all' ? members.filter(isLiving) : [...new Set(on.map((name) => findNode(members, name)))];
   const apply = async (ops: ControlOps) =>
     sweep === undefined
       ? { settings: await (set === undefined ? ops.ctlShow() : ops.ctlSet(set)) }
       : { report: await ops.ctlSweep(sweep) };
-  return pLimit(MAX_CONCURRENT_MEMBERS).map(chosen, async (member): Promise<ControlResult> => {
+  return askMembers(members, on, (overlay) => apply(opsOf(overlay)));
+}
+
+/** Calls the chosen members. A failure becomes that member's `error`. @throws PlumpError PLUMP_USAGE for an unknown name */
+export function askMembers<Answer extends object>(
+  members: readonly NodeView[],
+  on: ControlRequest['on'],
+  ask: (overlay: string) => Promise<Answer>,
+): Promise<({ name: string; overlay: string } & (Answer | { error: string }))[]> {
+  const chosen = on === 'all' ? members.filter(isLiving) : [...new Set(on.map((name) => findNode(members, name)))];
+  return pLimit(MAX_CONCURRENT_MEMBERS).map(chosen, async (member) => {
     const { name, overlay, state } = member;
     if (!isLiving(member)) return { name, overlay, error: `its state is ${state}` };
     try {
-      return { name, overlay, ...(await apply(opsOf(overlay))) };
+      return { name, overlay, ...(await ask(overlay)) };
     } catch (error) {
       return { name, overlay, error: messageOf(error) };
     }

@@ -28,8 +28,11 @@ import { readEventStream } from './event-stream.ts';
 import { historyClient } from './history-client.ts';
 import { type JobsClient, jobsClient } from './jobs-client.ts';
 import { noAgent } from './no-agent.ts';
+import { decodeHardwareResult, type HardwareResult } from '../../common/model/member/hardware.ts';
 
 const REQUEST_TIMEOUT_MS = 30_000;
+/** The agent asks a limited number of nodes at once. */
+const HARDWARE_TIMEOUT_MS = 600_000;
 /** A restarting agent is expected back within this time. */
 export const AGENT_AWAY_MS = 60_000;
 
@@ -51,6 +54,8 @@ export interface AgentClient {
   setAddress(nic: string, cidr: string, gateway: string | undefined): Promise<void>;
   /** Reads the settings of members or, with `set` or `sweep`, changes them. */
   control(request: ControlRequest): Promise<ControlResult[]>;
+  /** Asks one node, or else all. Only root gets their reports. */
+  hardware(request: { readonly on?: string; readonly withReport?: boolean }): Promise<readonly HardwareResult[]>;
   /** Applies the change, if there is one, and returns the directories that this member shares. */
   shares(change?: ShareChange): Promise<readonly Share[]>;
   /** Applies the change, if there is one, and returns the caller's list of `plumpos mounts`. */
@@ -100,6 +105,14 @@ export function agentClient(signal?: AbortSignal): AgentClient {
         ? get(`/v1/members/ctl${query}`)
         : post('/v1/members/ctl', asked, SWEEP_TIMEOUT_MS));
       return responseList(decodeControlResult, 'results')(results);
+    },
+    async hardware({ on, withReport }) {
+      const query = new URLSearchParams({ ...(on !== undefined && { on }), ...(withReport && { report: '' }) });
+      const results = await call('GET', `/v1/members/hardware?${query.toString()}`, {
+        ms: HARDWARE_TIMEOUT_MS,
+        signal,
+      });
+      return responseList(decodeHardwareResult, 'results')(results);
     },
     power: {
       switch: async (asked) =>

@@ -5,21 +5,24 @@ import { defineVerb } from '../../common/cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { decodeJoinCode } from '../../common/model/join-code.ts';
 import { PATHS } from '../../common/model/paths.ts';
+import { migrationText } from '../../common/display/migration-text.ts';
+import type { Io } from '../../common/cli/verb.ts';
 
 export const consoleVerb = defineVerb({
   name: 'console',
   group: 'Node',
   summary: "run an action of the menu on a node's screen",
-  words: 'address NIC CIDR [GATEWAY] | join CODE | reboot | poweroff',
+  words: 'address NIC CIDR [GATEWAY] | join CODE | hardware | reboot | poweroff',
   maxWords: 32,
   examples: ['plumpos console address eth0 192.168.1.7/24 192.168.1.1'],
   options: {},
-  run: async ({ positionals }) => {
+  run: async ({ positionals, io }) => {
     const [action, ...args] = positionals;
     if (action === 'address') return setAddress(args);
     if (action === 'join') return joinBy(args.join(''));
+    if (action === 'hardware') return printHardware(io);
     if (action === 'reboot' || action === 'poweroff') return power(action);
-    throw new PlumpError('PLUMP_USAGE', `console takes address, join, reboot or poweroff`);
+    throw new PlumpError('PLUMP_USAGE', `console takes address, join, hardware, reboot or poweroff`);
   },
 });
 
@@ -45,6 +48,21 @@ function isJoinCode(text: string): boolean {
   } catch {
     return false;
   }
+}
+
+/** This works without the agent, and before the node has joined. */
+async function printHardware(io: Io): Promise<number> {
+  const { hardwareReport, hasHardwareReport } = await import('../../system/linux/hardware-report.ts');
+  if (!hasHardwareReport() || process.getuid?.() !== 0)
+    throw new PlumpError('PLUMP_REFUSED', 'only root on a node has this', {
+      hint: 'sudo plumpos status --hardware NODE',
+    });
+  const status = await agentClient()
+    .status()
+    .catch(() => undefined);
+  const criu = status?.migration === undefined ? 'unknown: the agent does not answer' : migrationText(status.migration);
+  io.out(`${(await hardwareReport(criu)).join('\n')}\n`);
+  return EXIT.done;
 }
 
 async function power(action: 'reboot' | 'poweroff'): Promise<number> {

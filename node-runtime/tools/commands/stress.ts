@@ -1,5 +1,5 @@
 // `plumpos stress` is the successor of the openMosix stress test.
-import { EXIT } from '../../common/base/errors.ts';
+import { EXIT, PlumpError } from '../../common/base/errors.ts';
 import { defineVerb } from '../../common/cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
 import { whoRuns } from './who-runs.ts';
@@ -12,9 +12,16 @@ export const stressVerb = defineVerb({
 Runs key generation, memory growth, fork storms, system-call checks and file copies through /mfs. It first measures the
 speed-up of each workload on more and more members, and then migrates jobs of all workloads without pause. Every result
 is verified, and the exit status is 1 if anything failed. The report is one HTML file without keys, addresses or user
-names, so you can attach it to a bug report. docs/reference/operating.md explains it.`,
-  examples: ['plumpos stress', 'sudo plumpos stress --user alice --minutes 60 --report /tmp/stress.html'],
+names, so you can attach it to a bug report. docs/reference/operating.md explains it.
+--hardware instead tests the RAM, CPUs, temperature and link of each node, for about a minute. The exit status is then
+1 if a PC is faulty, and 3 if one has a warning or could not be tested.`,
+  examples: [
+    'plumpos stress',
+    'plumpos stress --hardware',
+    'sudo plumpos stress --user alice --minutes 60 --report /tmp/stress.html',
+  ],
   options: {
+    hardware: { type: 'flag', help: 'test the hardware of all nodes, and print one verdict for each' },
     minutes: { type: 'integer', value: 'N', min: 1, default: 5, help: 'approximate duration' },
     report: { type: 'string', value: 'FILE', help: 'write the report here (default: plumpos-stress-DATE-TIME.html)' },
     user: { type: 'string', value: 'NAME', help: 'run as this user (for root, whose own programs stay at home)' },
@@ -30,6 +37,11 @@ names, so you can attach it to a bug report. docs/reference/operating.md explain
     const [nodes, places, settings] = await Promise.all([agent.nodes('missing'), jobs.places(), jobs.settings()]);
     const kind = nodes.find(({ self }) => self)?.kind ?? 'head';
     const as = whoRuns(values.user, process.getuid?.() ?? 0, kind, 'plumpos stress --user NAME');
+    if (values.hardware) {
+      if (values.report !== undefined) throw new PlumpError('PLUMP_USAGE', '--hardware writes no --report: use --json');
+      const { testHardware } = await import('./stress/hardware-test.ts');
+      return await testHardware({ agent: agentClient(), as, io, program: STRESS_LOAD }, nodes, values.json);
+    }
     const plan = planStress(nodes, places, Number(settings['jobs']));
     const file = chooseReportFile(values.report, io.cwd, new Date());
     const result = await stress({ agent: agentClient(), as, io, program: STRESS_LOAD }, plan, values.minutes * 60);

@@ -10,20 +10,37 @@ import { nicStateText } from '../../../common/display/nic-text.ts';
 import type { NicStatus, Status } from '../../../common/model/member/status.ts';
 import { durationText } from '../../../common/base/duration.ts';
 import { tableText } from '../../../common/terminal/table.ts';
+import { joinedText } from '../../../common/display/joined-text.ts';
+import { PlumpError } from '../../../common/base/errors.ts';
 
 export const statusVerb = defineVerb({
   name: 'status',
   group: 'Cluster',
   summary: "show this member's state, and why it is alone if it is",
   details: `The exit status is 3 if a check fails. docs/reference/troubleshooting.md explains each check. A report has
-the versions, checks, settings, members, events and, for root, the agent's log. It works while the agent is down,
-too.`,
-  examples: ['plumpos status', 'plumpos status --json', 'sudo plumpos status --report report.json'],
+the versions, checks, settings, members, events and, for root, the agent's log and the hardware of all nodes. It works
+while the agent is down, too.`,
+  examples: ['plumpos status', 'sudo plumpos status --hardware n1', 'sudo plumpos status --report report.json'],
   options: {
     json: { type: 'flag', help: 'print the status as one JSON object' },
+    hardware: { type: 'string', value: 'NODE', noEnvironment: true, help: "print this node's hardware report instead" },
     report: { type: 'string', value: 'FILE', noEnvironment: true, help: 'write a bug report to this file instead' },
   },
   run: async ({ values, io, program }) => {
+    if (values.hardware !== undefined && values.report !== undefined)
+      throw new PlumpError(
+        'PLUMP_USAGE',
+        '--hardware cannot be used with --report, which has the hardware of all nodes',
+      );
+    if (values.hardware !== undefined) {
+      const [node] = await agentClient(io.signal).hardware({ on: values.hardware, withReport: true });
+      const { name = values.hardware, report, error = 'it does not answer' } = node ?? {};
+      if (report === undefined)
+        throw new PlumpError('PLUMP_REFUSED', `${name} gives no report: ${withoutControls(error)}`);
+      const lines = values.json ? [JSON.stringify({ name, report })] : report.map((line) => withoutControls(line));
+      io.out(`${lines.join('\n')}\n`);
+      return EXIT.done;
+    }
     if (values.report !== undefined) {
       const { readAgentLog, writeReport } = await import('../report/write-report.ts');
       const file = path.resolve(io.cwd, values.report);
@@ -62,8 +79,8 @@ function statusText(status: Status): string {
   return parts.filter((part) => part !== '').join('\n');
 }
 
-function phaseText({ phase, hasSecret }: Status): string {
-  if (phase === 'joined') return 'joined: in the cluster';
+function phaseText({ phase, hasSecret, members }: Status): string {
+  if (phase === 'joined') return joinedText(members);
   if (phase === 'left') return "left: 'plumpos join' brings it back";
   return hasSecret ? `${phase}: not in the cluster` : `${phase}: in no cluster, for it has no secret`;
 }

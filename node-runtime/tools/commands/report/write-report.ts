@@ -21,12 +21,19 @@ import { readText } from '../../../system/linux/files/read-text.ts';
 import { runCommand } from '../../../system/linux/process/run-command.ts';
 import { PROTOCOL } from '../../../common/model/member/member.ts';
 import { PATHS } from '../../../common/model/paths.ts';
-import { eventEntry, logEntry, memberEntries, settingsEntry, statusEntry } from './report-fields.ts';
+import {
+  eventEntry,
+  hardwareEntries,
+  logEntry,
+  memberEntries,
+  settingsEntry,
+  statusEntry,
+} from '../../../common/model/member/report-fields.ts';
 
 const MAX_LOG_LINES = 2000;
 
 export interface ReportSources {
-  readonly agent: Pick<AgentClient, 'status' | 'nodes' | 'events'> & {
+  readonly agent: Pick<AgentClient, 'status' | 'nodes' | 'events' | 'hardware'> & {
     readonly jobs: Pick<AgentClient['jobs'], 'settings'>;
   };
   readonly version: string;
@@ -60,12 +67,13 @@ export async function writeReport(file: string, { agent, version, readLog }: Rep
     members: await part('members', async () => memberEntries(await agent.nodes())),
     events: await part('events', async () => (await agent.events()).map((event) => eventEntry({ ...event }))),
     log: await part('log', logEntries),
+    hardware: await part('hardware', async () => hardwareEntries(await agent.hardware({ withReport: true }))),
     missing: [...missing.keys()],
   };
   writePrivately(file, `${JSON.stringify(report, null, 1)}\n`, io.env);
   for (const [reason, parts] of Map.groupBy(missing, ([, why]) => why))
     io.err(`the report lacks ${parts.map(([name]) => name).join(', ')}: ${reason}`);
-  io.err(`wrote ${file}. It has host names and LAN addresses, but no key, command lines or environments.`);
+  io.err(`wrote ${file}. It has host names, LAN and MAC addresses, but no key, command lines or environments.`);
 }
 
 /** A node and a head without systemd log to a file. */

@@ -1,9 +1,8 @@
 // Removes what a public bug report should not contain from the messages that `plumpos stress` quotes.
 import type { RunAs } from '../who-runs.ts';
 import type { StressMember } from './plan.ts';
+import { SECRET } from '../../../common/model/member/report-fields.ts';
 
-/** Tokens, WireGuard keys and join codes. No message is meant to contain one, so this is only a second guard. */
-export const SECRET = /[\da-f]{32,}|[\w+/]{43}=|(?:[\dA-Z]{4}-){4,}[\dA-Z-]*/g;
 const ADDRESS = /\b(?:\d{1,3}\.){3}\d{1,3}\b|\b[\da-f]{1,4}(?::[\da-f]{0,4}){3,7}\b/gi;
 
 /** A member's overlay address becomes its name. */

@@ -16,6 +16,14 @@ export interface Workload {
   isProven?(proof: readonly string[], seed: number, round: number): boolean;
 }
 
+export const MEMORY_WORKLOAD: Workload = {
+  name: 'memory',
+  title: 'Memory growth',
+  unit: 'blocks',
+  description: 'Grows and shrinks in blocks of 256 kB, and verifies every byte.',
+  args: ({ memoryMB }) => [`${memoryMB}`],
+};
+
 const WORKLOADS: readonly Workload[] = [
   {
     name: 'keys',
@@ -24,13 +32,7 @@ const WORKLOADS: readonly Workload[] = [
     description: 'Generates 2048-bit RSA keys. Home verifies a signature of each one.',
     isProven: isSigned,
   },
-  {
-    name: 'memory',
-    title: 'Memory growth',
-    unit: 'blocks',
-    description: 'Grows and shrinks in blocks of 256 kB, and verifies every byte.',
-    args: ({ memoryMB }) => [`${memoryMB}`],
-  },
+  MEMORY_WORKLOAD,
   {
     name: 'forks',
     title: 'Fork storms',

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "hardware.h"
 #include "native/clock.h"
 #include "native/records.h"
 #include "load.h"
@@ -55,6 +56,8 @@ int main(int argc, char **argv)
 	/* The forks workload executes this program again. */
 	if (number >= 0 && strcmp(argv[1], "exit") == 0)
 		return (int)number;
+	if (number >= 0 && strcmp(argv[1], "hardware") == 0)
+		return hardware_test(number);
 	signal(SIGPIPE, SIG_IGN);
 	seed = (uint64_t)number;
 	for (size_t i = 0; number >= 0 && i < sizeof workloads / sizeof *workloads; i++)
@@ -62,6 +65,6 @@ int main(int argc, char **argv)
 			run(workloads[i], argv + 3);
 			return 0;
 		}
-	fprintf(stderr, "usage: stress-load keys|memory|forks|calls|files SEED [ARGUMENT…]\n");
+	fprintf(stderr, "usage: stress-load keys|memory|forks|calls|files SEED [ARGUMENT…] | hardware SECONDS\n");
 	return 2;
 }

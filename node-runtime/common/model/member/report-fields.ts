@@ -1,5 +1,8 @@
 // The fixed lists of what a bug report may contain. Whatever they do not name stays out, including future fields.
-import { SECRET } from '../stress/redact.ts';
+import type { HardwareResult } from './hardware.ts';
+
+/** Tokens, WireGuard keys and join codes. No message is meant to contain one, so this is only a second guard. */
+export const SECRET = /[\da-f]{32,}|[\w+/]{43}=|(?:[\dA-Z]{4}-){4,}[\dA-Z-]*/g;
 
 type Source = Readonly<Record<string, unknown>>;
 type Entry = Record<string, unknown>;
@@ -39,6 +42,14 @@ export function statusEntry(status: Source): Entry {
 
 export function memberEntries(members: unknown): Entry[] {
   return pickAll(members, MEMBER);
+}
+
+/** Each node has applied these rules to its own report. */
+export function hardwareEntries(nodes: readonly HardwareResult[]): Entry[] {
+  return nodes.map((node) => ({
+    ...pick(node, ['name', 'error']),
+    report: node.report?.map((line) => line.replace(SECRET, '[secret]')),
+  }));
 }
 
 export function settingsEntry(settings: unknown): Entry {
