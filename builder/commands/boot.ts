@@ -8,12 +8,13 @@ import { defineVerb, type Io, type VerbInput } from '#runtime/common/cli/verb.ts
 import { cacheFolder } from '../cache/cache-folder.ts';
 import { type Boot, bootImage, joinArgument } from '../lab/boot-image.ts';
 import { type BootRequest, checkBootRequest, checkFirmware } from '../lab/boot-request.ts';
-import type { ReachedPhase } from '../lab/boot-watch.ts';
+import type { VmTools } from '../lab/types.ts';
 import { attachTerminal } from '../lab/attach-terminal.ts';
 import { chooseAccelerator } from '../lab/kvm-probe.ts';
 import { readFirstKernel, readOwnImage } from '../lab/own-image.ts';
 import { openVmTools } from '../lab/vm-tools.ts';
-import { type Arch, ARCHES, DEFAULT_CPU, OUTPUTS } from '../plan/arch.ts';
+import { ARCHES, DEFAULT_CPU, OUTPUTS } from '../plan/arch.ts';
+import { smokeTest } from '../lab/smoke-test.ts';
 
 const OPTIONS = {
   arch: {
@@ -33,8 +34,7 @@ const OPTIONS = {
   'nic-model': {
     type: 'string',
     value: 'NAME',
-    default: 'virtio-net-pci',
-    help: 'NIC model, e.g. e1000, rtl8139, pcnet',
+    help: 'NIC model, e.g. e1000, rtl8139, pcnet (default: virtio-net-pci; e1000e with --smoke)',
   },
   cpu: {
     type: 'string',
@@ -42,7 +42,13 @@ const OPTIONS = {
     help: 'CPU model, e.g. core2duo, Nehalem, max (default: qemu64; pentium for i586)',
   },
   until: { type: 'choice', choices: ['ready', 'joined'], help: 'exit when the agent reaches this phase' },
-  timeout: { type: 'number', value: 'SECONDS', min: 1, help: 'give up after this time (default: 300 with --until)' },
+  smoke: { type: 'flag', help: 'prove the image: two PCs boot it from sticks, run a job and move it' },
+  timeout: {
+    type: 'number',
+    value: 'SECONDS',
+    min: 1,
+    help: 'give up after this time (default: 300 with --until, 900 with --smoke)',
+  },
   'no-dhcp': { type: 'flag', help: 'no DHCP server on the networks' },
   kernel: { type: 'string', value: 'NAME', help: "a kernel of the image's menu (default: the first)" },
   append: { type: 'string', value: 'ARGS', default: '', help: 'additional kernel arguments' },
@@ -53,6 +59,7 @@ type Input = VerbInput<typeof OPTIONS>;
 
 /** Default time limit without --until, so that a forgotten PC does not run forever. */
 const MAX_SECONDS = 7200;
+const SMOKE_DIRECTORY = 'plumpos-smoke';
 
 export const bootVerb = defineVerb({
   name: 'boot',
@@ -64,9 +71,11 @@ export const bootVerb = defineVerb({
     'ISO defaults to final/plumpos.iso. The media pxe and kernel use the pxe/ directory beside it, and the join code',
     'in ./cluster.key if that exists. The serial console appears on the terminal; Ctrl-C stops the PC.',
     '--kernel and --append are typed at the menu (BIOS, CD and USB), put in the script (pxe) or given to QEMU (kernel).',
+    `If --smoke fails, it leaves the screens and logs of its PCs in ./${SMOKE_DIRECTORY}.`,
   ].join('\n'),
   examples: [
     'plumpos boot',
+    'plumpos boot --smoke',
     'plumpos boot --arch i586 --memory 64 --nic-model ne2k_pci',
     'plumpos boot --firmware uefi --medium usb --until joined',
     "plumpos boot --no-dhcp --append 'plumpos.ip=eth0:10.1.0.7/24'",
@@ -75,10 +84,12 @@ export const bootVerb = defineVerb({
   async run(input) {
     const { values, io } = input;
     const event = (fields: object) => values.json && io.out(`${JSON.stringify(fields)}\n`);
+    if (values.smoke) return await smoke(input, event);
     await using stack = new AsyncDisposableStack();
     let boot: Boot | undefined;
     try {
-      boot = stack.use(await powerOn(input, (reached) => event({ event: 'phase', ...reached })));
+      const { request, tools } = await prepare(input);
+      boot = stack.use(await bootImage(request, tools, (reached) => event({ event: 'phase', ...reached })));
       if (!values.json) stack.use(attachTerminal(boot.vm, values.until === undefined));
       const status = await follow(boot, input);
       event({ event: 'result', ok: true, ...resultOf(boot, input, status) });
@@ -92,19 +103,38 @@ export const bootVerb = defineVerb({
   },
 });
 
-async function powerOn(input: Input, onPhase: (reached: ReachedPhase) => void): Promise<Boot> {
+async function smoke(input: Input, event: (fields: object) => void): Promise<number> {
+  const { values, io } = input;
+  try {
+    if (values.until !== undefined || values.nics !== 1 || ['pxe', 'kernel'].includes(values.medium))
+      throw new PlumpError('PLUMP_USAGE', '--smoke cannot be used with --until, --nics or a medium other than usb');
+    const { request, tools } = await prepare(input);
+    const directory = path.resolve(io.cwd, SMOKE_DIRECTORY);
+    const signal = AbortSignal.any([io.signal, AbortSignal.timeout(Math.ceil(seconds(values) * 1000))]);
+    const onStep = (step: string) => (values.json ? event({ event: 'step', step }) : io.err(`${step} ...`));
+    await smokeTest(request, tools, { directory, signal, onStep });
+  } catch (error) {
+    event({ event: 'result', ok: false, ...failure(error) });
+    throw error;
+  }
+  event({ event: 'result', ok: true });
+  if (!values.json) io.out('The image works: the job has moved, and its result is right.\n');
+  return EXIT.done;
+}
+
+async function prepare(input: Input): Promise<{ request: BootRequest; tools: VmTools }> {
   const { io } = input;
   const given = await requestOf(input);
   checkBootRequest(given);
-  const request = await forImage(given, input.values.arch);
+  const request = await forImage(given, input.values);
   const tools = await openVmTools({ env: io.env, signal: io.signal, notice: (text) => io.err(text) });
   const accel = await chooseAccelerator(tools, cacheFolder(io.env), io.env, () => readFirstKernel(request.iso));
   io.signal.throwIfAborted();
-  return bootImage({ ...request, accel }, tools, onPhase);
+  return { request: { ...request, accel }, tools };
 }
 
 /** Chooses the TFTP root and the default CPU by the architecture of the image. */
-async function forImage(request: BootRequest, wanted: Arch | undefined): Promise<BootRequest> {
+async function forImage(request: BootRequest, { arch: wanted, smoke: isSmoke }: Input['values']): Promise<BootRequest> {
   if (wanted !== undefined) checkFirmware(wanted, request.firmware);
   const { arch } = await readOwnImage(request.iso);
   if (wanted !== undefined && wanted !== arch)
@@ -112,6 +142,10 @@ async function forImage(request: BootRequest, wanted: Arch | undefined): Promise
       hint: 'leave out --arch or the name of the image',
     });
   checkFirmware(arch, request.firmware);
+  if (isSmoke && arch === 'i586')
+    throw new PlumpError('PLUMP_USAGE', '--smoke needs a 64-bit image, because jobs do not move on 32-bit PCs', {
+      hint: 'use --until joined',
+    });
   const pxe = path.join(path.dirname(request.iso), OUTPUTS[arch].pxe);
   return { ...request, pxe, cpu: request.cpu ?? DEFAULT_CPU[arch] };
 }
@@ -132,7 +166,7 @@ async function requestOf({ values, positionals, io }: Input): Promise<BootReques
     medium: values.medium,
     memoryMB: values.memory,
     nics: values.nics,
-    nicModel: values['nic-model'],
+    nicModel: values['nic-model'] ?? (values.smoke ? 'e1000e' : 'virtio-net-pci'),
     cpu: values.cpu,
     noDhcp: values['no-dhcp'],
     kernel: values.kernel,
@@ -143,7 +177,7 @@ async function requestOf({ values, positionals, io }: Input): Promise<BootReques
 }
 
 function seconds(values: Input['values']): number {
-  return values.timeout ?? (values.until === undefined ? MAX_SECONDS : 300);
+  return values.timeout ?? (values.smoke ? 900 : values.until === undefined ? MAX_SECONDS : 300);
 }
 
 /** Waits for the phase given by --until or, without that option, until the PC powers off. */

@@ -3,7 +3,7 @@
 import { PlumpError } from '#runtime/common/base/errors.ts';
 import { MIN_RAM_MB } from '#runtime/common/model/manifest.ts';
 import type { Arch } from '../plan/arch.ts';
-import type { Drive, Firmware, InitrdPart, Nic, VmSpec } from './types.ts';
+import type { Drive, Firmware, InitrdPart, Nic, SwitchNic, VmSpec } from './types.ts';
 
 /** The boot medium. With `kernel`, QEMU loads the kernel directly, without a boot loader. */
 export type Medium = 'cd' | 'usb' | 'pxe' | 'kernel';
@@ -16,6 +16,8 @@ export interface BootRequest {
   readonly medium: Medium;
   readonly memoryMB: number;
   readonly nics: number;
+  /** These replace the NICs on networks of their own. */
+  readonly cables?: readonly SwitchNic[];
   readonly nicModel: string;
   readonly cpu: string | undefined;
   readonly noDhcp: boolean;
@@ -95,7 +97,9 @@ export function bootSpec(request: BootRequest, files: Partial<ServedFiles> & { k
     cpu: request.cpu,
     accel: request.accel,
     drives: [...(fromDisc ? [disc] : []), ...(request.disks ?? [])],
-    nics: Array.from({ length: request.nics }, (_, index) => bootNic(request, index, files.root)),
+    nics:
+      request.cables?.map((nic) => ({ ...nic, model: request.nicModel })) ??
+      Array.from({ length: request.nics }, (_, index) => bootNic(request, index, files.root)),
     timeLimitSeconds: request.timeLimitSeconds,
     ...(request.hardware && { hardware: request.hardware }),
     ...(files.kernel === undefined ? {} : { kernel: files.kernel }),

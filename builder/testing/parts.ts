@@ -127,6 +127,8 @@ const VIRTUAL_PARTS: readonly Part[] = [
     'firmware and boot media',
     part('boot', 'boot', 'more firmware and media, unfit PCs, the KVM probe'),
     part('sticks', 'boot', 'sticks as Rufus and Ventoy make them'),
+    part('media', 'boot', 'SD, NVMe and UAS, and damaged media'),
+    part('smoke', 'boot', 'plumpos boot --smoke'),
   ),
   needing(
     'ACPI and devices',
@@ -174,6 +176,7 @@ const VIRTUAL_PARTS: readonly Part[] = [
   needing('ACPI and reboots', part('power', 'cluster', 'off, reboot, wake and a bug report')),
   needing(
     'its own RAM',
+    part('self-test', 'cluster', 'stress --hardware, with injected faults'),
     part('memory', 'cluster', 'a job that outgrows its node moves or is killed, and harms no other'),
   ),
   needing(
@@ -193,6 +196,7 @@ const VIRTUAL_PARTS: readonly Part[] = [
     'another kernel',
     part('old-head', 'cluster', 'a Debian 12 head with Debian 13 nodes'),
     part('old-nodes', 'cluster', 'a Debian 13 head with Debian 12 nodes'),
+    part('real-room', 'cluster', 'unlike kernels and CPUs on a home network, and the hardware report'),
     part('new-kernel', 'cluster', "nodes with the kernel of Debian's backports"),
   ),
   needing('32-bit CPUs', part('i586', 'cluster', 'a Pentium and a Pentium III work in a 64-bit cluster')),

@@ -19,6 +19,7 @@ import { sourceNewerThan } from '../../lab/stale-image.ts';
 import { type Arch, OUTPUTS } from '../../plan/arch.ts';
 import { machineTable } from './machine-table.ts';
 import { parseCount } from './words.ts';
+import { isIPv4 } from 'node:net';
 
 const OPTIONS = {
   iso: { type: 'string', value: 'FILE', help: 'the image (default: final/plumpos.iso, built if it is missing)' },
@@ -40,6 +41,7 @@ const OPTIONS = {
   nics: { type: 'integer', value: 'K', default: 1, min: 1, help: 'NICs per machine, on K network segments' },
   'nic-model': { type: 'list', value: '[NAME=]MODEL', help: "a node's NICs, e.g. e1000, ne2k_pci (default: virtio)" },
   'one-segment': { type: 'flag', help: 'put all NICs on one segment' },
+  network: { type: 'string', value: 'A.B.C.0/24', help: 'the network of the first segment (default: 10.77.0.0/24)' },
   mtu: { type: 'list', value: '[NAME=]BYTES', help: "MTU of a machine's NICs (default 1500; jumbo frames: 9000)" },
   loss: { type: 'list', value: '[NAME=]PERCENT', help: 'drop this share of the frames to a machine' },
   delay: { type: 'list', value: '[NAME=]MS', help: 'delay each frame to a machine' },
@@ -66,6 +68,7 @@ const VIRTUAL_OPTIONS = [
   'arch',
   'memory',
   'nic-model',
+  'network',
   'loss',
   'delay',
   'kernel',
@@ -201,7 +204,7 @@ function settingsOf({ values, positionals, io }: VerbInput<typeof OPTIONS>): Lab
     headSuite: values['head-suite'],
     headKind: values['head-kind'],
     noJoin: values['no-join'],
-    wiring: { nics: values.nics, oneSegment: values['one-segment'] },
+    wiring: { nics: values.nics, oneSegment: values['one-segment'], network: networkOf(values.network, values.nics) },
     arch: values.arch,
     nicModel: values['nic-model'],
     memory,
@@ -220,6 +223,13 @@ function settingsOf({ values, positionals, io }: VerbInput<typeof OPTIONS>): Lab
     capture: capture === undefined ? undefined : absolute(capture),
     lifeSeconds: values.life * 60,
   };
+}
+
+function networkOf(text: string | undefined, nics: number): string | undefined {
+  if (text === undefined) return undefined;
+  const [, network, last] = /^(\d+\.\d+\.(\d+))\.0\/24$/.exec(text) ?? [];
+  if (isIPv4(`${network}.0`) && Number(last) + nics <= 256) return network;
+  throw new PlumpError('PLUMP_USAGE', `--network takes a network such as 192.168.1.0/24, not '${text}'`);
 }
 
 function alreadyRunningError(): PlumpError {

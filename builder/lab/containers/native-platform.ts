@@ -12,7 +12,7 @@ import { headPrograms } from '../room/head-join.ts';
 import type { LinkLimits } from '../room/link-limits.ts';
 import type { LabPc, Machine, PowerOn } from '../room/machine.ts';
 import type { Addition, LabOptions, LabPlatform } from '../room/platform.ts';
-import { allSeats, type Seat, segmentsOf } from '../room/seats.ts';
+import { type Seat, segmentsOf } from '../room/seats.ts';
 import type { Pc } from '../types.ts';
 import { Bridges } from './bridges.ts';
 import { type ContainerSpec, startContainer } from './container.ts';
@@ -66,7 +66,7 @@ export class NativePlatform implements LabPlatform {
     );
     const segments = segmentsOf(wiring);
     const { file, args } = supplies.vm.command('dnsmasq');
-    const config = dnsmasqConfig({ segments, seats: allSeats(wiring) });
+    const config = dnsmasqConfig(wiring);
     const bridges = await Bridges.open(room, segments, { command: [file, ...args], config });
     return new NativePlatform(options, { files, cgroups, room, bridges, owned: stack.move() });
   }

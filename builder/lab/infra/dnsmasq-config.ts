@@ -1,14 +1,6 @@
 // Renders the dnsmasq configuration of the lab's DHCP and TFTP server.
 
-import type { Seat } from '../room/seats.ts';
-
-export interface DhcpPlan {
-  readonly segments: number;
-  /** Every possible machine. The server assigns fixed addresses and a host name to each. */
-  readonly seats: readonly Seat[];
-  /** For network boots: text of the TFTP root's dnsmasq.conf.example. */
-  readonly example?: string | undefined;
-}
+import { addressOn, allSeats, segmentsOf, type Wiring } from '../room/seats.ts';
 
 /** Uses the same lines that users copy: the machine's PXE firmware fetches iPXE, and iPXE fetches the script. */
 function networkBoot(example: string): string[] {
@@ -16,12 +8,16 @@ function networkBoot(example: string): string[] {
   return [...lines, 'tftp-root=/srv'];
 }
 
-export function dnsmasqConfig({ segments, seats, example }: DhcpPlan): string {
+/**
+ * The server assigns fixed addresses and a host name to every possible machine.
+ * @param example for network boots, the text of the TFTP root's dnsmasq.conf.example
+ */
+export function dnsmasqConfig(wiring: Wiring, example?: string): string {
   const ranges = Array.from(
-    { length: segments },
-    (_, k) => `dhcp-range=10.77.${k}.210,10.77.${k}.250,255.255.255.0,1h`,
+    { length: segmentsOf(wiring) },
+    (_, k) => `dhcp-range=${addressOn(wiring, k, 210)},${addressOn(wiring, k, 250)},255.255.255.0,1h`,
   );
-  const hosts = seats.flatMap((seat) =>
+  const hosts = allSeats(wiring).flatMap((seat) =>
     seat.cards.map((card) => `dhcp-host=${[card.mac, card.address, seat.name].filter(Boolean).join(',')}`),
   );
   return [

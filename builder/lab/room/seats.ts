@@ -23,6 +23,12 @@ export interface Wiring {
   readonly nics: number;
   /** Put all NICs on segment 0, instead of NIC k on segment k. */
   readonly oneSegment: boolean;
+  /** The first three numbers of the addresses on segment 0. Each further segment has the next network. */
+  readonly network?: string | undefined;
+}
+
+export function addressOn({ network = '10.77.0' }: Wiring, segment: number, host: number): string {
+  return `${network.replace(/\d+$/, (last) => `${Number(last) + segment}`)}.${host}`;
 }
 
 /** The limits follow from the address plan: a machine's number determines the last byte of its address. */
@@ -39,14 +45,14 @@ export function segmentsOf({ nics, oneSegment }: Wiring): number {
   return oneSegment ? 1 : nics;
 }
 
-/** Nodes are n1, n2 … at 10.77.SEGMENT.N. Heads are head, head2 … at 10.77.SEGMENT.(200 + M). */
+/** Nodes are n1, n2 … with the host number N. Heads are head, head2 … with 200 + M. */
 export function seat(kind: Seat['kind'], number: number, wiring: Wiring): Seat {
   const name = kind === 'node' ? `n${number}` : number === 1 ? 'head' : `head${number}`;
   const host = kind === 'node' ? number : 200 + number;
   const cards = Array.from({ length: wiring.nics }, (_, k): SeatNic => {
     const mac = ['52:54:00', kind === 'node' ? '77' : '78', hex(k), hex(number)].join(':');
     if (wiring.oneSegment && k > 0) return { mac, segment: 0 };
-    return { mac, segment: k, address: `10.77.${k}.${host}` };
+    return { mac, segment: k, address: addressOn(wiring, k, host) };
   });
   return { kind, name, number, cards };
 }

@@ -27,7 +27,7 @@ import {
 } from './machine-spec.ts';
 import { LabNetwork } from './network.ts';
 import type { Addition, LabOptions, LabPlatform } from './platform.ts';
-import { allSeats, nodeNames, type Seat, segmentsOf } from './seats.ts';
+import { nodeNames, type Seat, segmentsOf } from './seats.ts';
 import { slowDown } from './slow-down.ts';
 import { packTftpRoot } from './tftp-files.ts';
 
@@ -159,7 +159,7 @@ export class VirtualPlatform implements LabPlatform {
     const files = path.join(folder, 'tftp.squashfs');
     if (tftp) await packTftpRoot(supplies, image.pxe, `plumpos.join=${image.join}`, files);
     const example = tftp ? await readFile(path.join(image.pxe, 'dnsmasq.conf.example'), 'utf8') : undefined;
-    const dnsmasq = dnsmasqConfig({ segments, seats: allSeats(wiring), example });
+    const dnsmasq = dnsmasqConfig(wiring, example);
     const parts = { kernel: this.#kernel, dnsmasq, nics, folder, timeLimitSeconds: lifeSeconds };
     return this.#owned.use(await startInfra(supplies, tftp ? { ...parts, files } : parts));
   }

@@ -24,7 +24,7 @@ test('every NIC in a lab has a unique MAC and IP address, which the DHCP server 
   const nics = seats.flatMap((one) => one.cards);
   t.is(new Set(nics.map(({ mac }) => mac)).size, nics.length);
   t.is(new Set(nics.map(({ address }) => address)).size, nics.length);
-  const config = dnsmasqConfig({ segments: 3, seats }).split('\n');
+  const config = dnsmasqConfig(wiring).split('\n');
   t.true(config.includes('dhcp-host=52:54:00:77:02:0b,10.77.2.11,n11'));
   t.true(config.includes('dhcp-host=52:54:00:78:00:02,10.77.0.202,head2'));
   t.is(config.filter((line) => line.startsWith('dhcp-range=')).length, 3);
@@ -33,7 +33,7 @@ test('every NIC in a lab has a unique MAC and IP address, which the DHCP server 
 test('a lab boots from the network with the lines that users copy from dnsmasq.conf.example', (t) => {
   const kernels = [{ name: 'linux61', release: '6.1.0-56-amd64' }];
   const example = renderMenu('dnsmasq', makeBootMenu({ version: '7', id: '0123', kernels, addons: false }));
-  const config = dnsmasqConfig({ segments: 1, seats: [], example }).split('\n');
+  const config = dnsmasqConfig({ nics: 1, oneSegment: false }, example).split('\n');
   const taken = config.filter((line) => /^(enable-tftp|tftp-root|dhcp-match|dhcp-boot)/.test(line));
   t.deepEqual(taken.toSorted(), [
     'dhcp-boot=tag:!efi,undionly.kpxe',
