@@ -117,7 +117,10 @@ class TreeWriter {
 async function addBiosLoader(media: MediaContext, tree: TreeWriter, parts: MediumParts): Promise<void> {
   await tree.copy('isolinux/isolinux.bin', media.tools.path('usr/lib/ISOLINUX/isolinux.bin'));
   await tree.copy('isolinux/ldlinux.c32', media.tools.path('usr/lib/syslinux/modules/bios/ldlinux.c32'));
-  await tree.text('isolinux/isolinux.cfg', renderMenu('isolinux', parts.menu));
+  const config = renderMenu('isolinux', parts.menu);
+  await tree.text('isolinux/isolinux.cfg', config);
+  // SAY reaches only the screen. The character DC4 sends a DISPLAY file only to the serial port.
+  await tree.text('isolinux/serial.msg', `\x14\n${config.match(/(?<=^SAY ).*\n/gm)?.join('')}\x17`);
 }
 
 /**

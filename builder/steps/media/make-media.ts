@@ -52,7 +52,7 @@ export async function makeMedia(context: BuildContext, report: StepReport): Prom
     cpuLevel: plan.options['cpu-level'] ?? '',
     append: plan.options.append.join(' '),
     wifi: sealedWifi(context, key?.code) ?? '',
-    recipe: 11,
+    recipe: 12,
   };
   context.identity = hash('sha256', JSON.stringify(inputs));
   // The head's tree is not part of the id, because its newer CRIU changes with Debian's testing suite.
