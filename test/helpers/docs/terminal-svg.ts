@@ -37,6 +37,7 @@ ${rows.join('\n')}
 }
 
 function animations(lines: readonly ScreenLine[]): string[] {
+  if (lines.every(({ seconds }) => seconds === 0)) return [];
   const total = HOLD_SECONDS + (lines.at(-1)?.seconds ?? 0) + 1;
   const percent = (seconds: number) => `${((100 * (HOLD_SECONDS + seconds)) / total).toFixed(2)}%`;
   return lines.map(({ seconds }, i) => {
