@@ -5,11 +5,14 @@ import { withBoot } from '../../helpers/builder/boots.ts';
 import { screenWith } from '../../helpers/builder/node-screen.ts';
 
 const late = () => AbortSignal.timeout(300_000);
+/** Reading the screen pauses the PC, which would lose the keys that are typed at its menu. */
+const afterMenu = (vm) => vm.console.waitFor(/Loading \S*initrd/, late());
 
 test('the screen shows each phase, and the key h names devices without a driver or firmware', async (t) => {
   const hardware = ['e1000,romfile=', 'i82559er,romfile=', 'qemu-xhci', 'usb-net'].flatMap((one) => ['-device', one]);
   const append = 'module_blacklist=e1000,cdc_ether,cdc_subset,rndis_host';
   await withBoot(t, { hardware, append }, async ({ boot: { vm, watch } }) => {
+    await afterMenu(vm);
     await screenWith(vm, /Loading \S*vmlinuz[^]*initrd +searching[^]*medium +reading[^]*root +starting/);
     await watch.until('joined', late());
     await screenWith(vm, /joined, but alone[^]*h hardware/);
@@ -24,6 +27,7 @@ test('the screen shows each phase, and the key h names devices without a driver 
 
 test('a PC joins from the failsafe entry, and shows the cause of a panic until it is switched off', async (t) => {
   await withBoot(t, { kernel: 'linux612-failsafe', nicModel: 'e1000e' }, async ({ boot: { vm, watch }, sh }) => {
+    await afterMenu(vm);
     await screenWith(vm, /^\[ +\d+\.\d+\] /m);
     await watch.until('joined', late());
     await sh('(sleep 1; echo c >/proc/sysrq-trigger) >/dev/null 2>&1 &');
@@ -33,7 +37,7 @@ test('a PC joins from the failsafe entry, and shows the cause of a panic until i
 
 test("a real PC's serial port shows the names of the menu's entries", async (t) => {
   await withBoot(t, { cpu: 'qemu64,-hypervisor' }, async ({ boot: { vm } }) => {
-    await vm.console.waitFor(/Loading \S*initrd/, late());
+    await afterMenu(vm);
     t.regex(vm.console.lines.join('\n'), /linux612-verbose[^]*linux612-failsafe[^]*linux612-serial/);
   });
 });
