@@ -84,7 +84,7 @@ function firmwareArgs(spec: VmSpec, tools: Pick<VmTools, 'path'>): string[] {
     ...flash('variables', fdPath(FD.variables), false),
     ...args('-machine', `q35,pflash0=code,pflash1=variables${secure ? ',smm=on' : ''}`),
     // OVMF boots from the network only if it has a source of random numbers.
-    ...(spec.nics.some(({ bootIndex }) => bootIndex !== undefined) ? ['-device', 'virtio-rng-pci'] : []),
+    ...args('-device', 'virtio-rng-pci'),
     ...(secure ? ['-global', 'driver=cfi.pflash01,property=secure,value=on'] : []),
   ];
 }
