@@ -6,6 +6,9 @@ import type { Share, VmSpec, VmTools } from './types.ts';
 /** Extra file descriptors that QEMU inherits: two sockets to this process and two unlinked files. */
 export const FD = { qmp: 3, channel: 4, variables: 5, initrd: 6 } as const;
 
+/** Linux keeps 2,048 pages ready for the command channel's device, which a real PC lacks. A VM gets them on top. */
+const CHANNEL_MB = 8;
+
 const fdPath = (fd: number) => `/proc/self/fd/${fd}`;
 
 /** Returns QEMU's arguments. Pure. */
@@ -34,7 +37,7 @@ function basics(spec: VmSpec): string[] {
     ...args('-accel', spec.accel === 'kvm' ? 'kvm' : 'tcg,thread=multi,tb-size=512'),
     ...args(
       '-m',
-      String(spec.memoryMB),
+      String(spec.memoryMB + CHANNEL_MB),
       '-cpu',
       spec.cpu ?? 'qemu64',
       '-smp',
