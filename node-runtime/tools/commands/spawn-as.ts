@@ -16,6 +16,9 @@ interface SpawnChoices {
   readonly keeps?: (name: string) => boolean;
 }
 
+/** The user's defaults for `plumpos run` could limit, lock or misplace a test's job. */
+export const WITHOUT_DEFAULTS: SpawnChoices = { keeps: (name) => !name.startsWith('PLUMPOS_') };
+
 export interface Outcome {
   /** The exit status, or the name of the signal that ended the process. */
   readonly status: number | string;
@@ -43,9 +46,14 @@ export function killGroup({ pid }: ChildProcessWithoutNullStreams): void {
 }
 
 /** Runs a command without input to its end. `stop` terminates it. @throws Error if it cannot be started */
-export async function runToEnd(as: RunAs, argv: readonly string[], stop: AbortSignal): Promise<Outcome> {
+export async function runToEnd(
+  as: RunAs,
+  argv: readonly string[],
+  stop: AbortSignal,
+  choices?: SpawnChoices,
+): Promise<Outcome> {
   stop.throwIfAborted();
-  const child = spawnAs(as, argv);
+  const child = spawnAs(as, argv, choices);
   let kill: NodeJS.Timeout | undefined;
   const terminate = () => {
     child.kill('SIGTERM');

@@ -22,7 +22,7 @@ names, so you can attach it to a bug report. docs/reference/operating.md explain
   ],
   options: {
     hardware: { type: 'flag', help: 'test the hardware of all nodes, and print one verdict for each' },
-    minutes: { type: 'integer', value: 'N', min: 1, default: 5, help: 'approximate duration' },
+    minutes: { type: 'integer', value: 'N', min: 1, default: 5, help: 'approximate duration, except with --hardware' },
     report: { type: 'string', value: 'FILE', help: 'write the report here (default: plumpos-stress-DATE-TIME.html)' },
     user: { type: 'string', value: 'NAME', help: 'run as this user (for root, whose own programs stay at home)' },
     json: { type: 'flag', help: "print the report's figures as one JSON object" },
@@ -36,7 +36,12 @@ names, so you can attach it to a bug report. docs/reference/operating.md explain
     const { jobs } = agent;
     const [nodes, places, settings] = await Promise.all([agent.nodes('missing'), jobs.places(), jobs.settings()]);
     const kind = nodes.find(({ self }) => self)?.kind ?? 'head';
-    const as = whoRuns(values.user, process.getuid?.() ?? 0, kind, 'plumpos stress --user NAME');
+    const as = whoRuns(
+      values.user,
+      process.getuid?.() ?? 0,
+      kind,
+      `plumpos stress${values.hardware ? ' --hardware' : ''} --user NAME`,
+    );
     if (values.hardware) {
       if (values.report !== undefined) throw new PlumpError('PLUMP_USAGE', '--hardware writes no --report: use --json');
       const { testHardware } = await import('./stress/hardware-test.ts');

@@ -6,7 +6,7 @@ import { tableText } from '../../../common/terminal/table.ts';
 import type { HardwareResult } from '../../../common/model/member/hardware.ts';
 import type { NodeView } from '../../../common/model/member/member.ts';
 import { is32Bit } from '../../../common/model/cpu/architecture.ts';
-import { checkUser, runToEnd } from '../spawn-as.ts';
+import { checkUser, runToEnd, WITHOUT_DEFAULTS } from '../spawn-as.ts';
 import { type Measured, type Verdict, verdictOf } from './hardware-verdict.ts';
 import { StressJob } from './stress-job.ts';
 import type { StressDeps } from './stress-run.ts';
@@ -64,7 +64,7 @@ async function loadNode(
     return { output: '', obstacle: node.state === 'alive' ? 'it is a 32-bit PC' : `it is ${node.state}` };
   const argv = [...runOn(node), '--nomig', '--', program, 'hardware', `${LOAD_SECONDS}`];
   const timeout = AbortSignal.timeout(LOAD_TIMEOUT_MS);
-  const { status, stdout, stderr } = await runToEnd(as, argv, AbortSignal.any([io.signal, timeout]));
+  const { status, stdout, stderr } = await runToEnd(as, argv, AbortSignal.any([io.signal, timeout]), WITHOUT_DEFAULTS);
   const failure = timeout.aborted ? 'the test has not ended in time' : stderr.trim().replace(/^plumpos run: /, '');
   return { output: stdout, obstacle: status === 0 ? undefined : failure || 'the test was ended' };
 }

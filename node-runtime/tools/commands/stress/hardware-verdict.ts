@@ -54,7 +54,10 @@ export function verdictOf({ name, output, obstacle, samples, moveFailure }: Meas
     ),
     ...(moveFailure === undefined ? [] : [`a job could not move there and back: ${moveFailure}`]),
   ];
-  const untested = obstacle === undefined ? [] : [`its RAM and CPUs were not tested: ${obstacle}`];
+  const why = obstacle ?? (testedMB && cpus.length > 0 ? undefined : 'the test got no memory, or gave no result');
+  const untested = why === undefined ? [] : [`its RAM and CPUs were not tested: ${why}`];
+  if (why === undefined && answers.length === 0)
+    untested.push(`its link and temperature were not tested: ${samples.at(-1)?.error ?? 'it does not answer'}`);
   const verdict =
     faults.length > 0 ? 'faulty' : untested.length > 0 ? 'untested' : warnings.length > 0 ? 'warning' : 'ok';
   const problems = [...faults, ...untested, ...warnings];

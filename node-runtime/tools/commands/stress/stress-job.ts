@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import type { RunAs } from '../who-runs.ts';
 import { JobOutput, type Progress } from './job-output.ts';
 import type { StressMember } from './plan.ts';
-import { killGroup, spawnAs } from '../spawn-as.ts';
+import { killGroup, spawnAs, WITHOUT_DEFAULTS } from '../spawn-as.ts';
 import type { Workload } from './workloads.ts';
 
 export interface StressJobSpec {
@@ -44,8 +44,8 @@ export class StressJob {
     this.workload = spec.workload;
     this.member = spec.member;
     this.#output = new JobOutput(spec.workload, spec.seed);
-    // After Ctrl-C, `plumpos stress` stops its jobs in order. The user's defaults could lock or misplace them.
-    this.#child = spawnAs(spec.as, spec.argv, { detached: true, keeps: (name) => !name.startsWith('PLUMPOS_') });
+    // After Ctrl-C, `plumpos stress` stops its jobs in order.
+    this.#child = spawnAs(spec.as, spec.argv, { detached: true, ...WITHOUT_DEFAULTS });
     let stderr = '';
     this.#child.stdin.on('error', () => {});
     this.#child.stderr.on('data', (chunk: Buffer) => (stderr = `${stderr}${chunk.toString()}`.slice(0, MAX_STDERR)));
