@@ -42,7 +42,8 @@ export async function readOwnImage(iso: string): Promise<OwnImage> {
     throw new PlumpError('PLUMP_IMAGE', `${iso} is not an image of PlumpOS`, { hint: './plumpos build makes one' });
   const menu = (await image?.file('isolinux/isolinux.cfg'))?.toString() ?? '';
   const arch = (await image?.file('plumpos/arch'))?.toString().trim() === 'i586' ? 'i586' : 'amd64';
-  const { join } = JSON.parse((await image?.file('plumpos/config.json'))?.toString() ?? '{}') as { join?: string };
+  // JSON.parse would quote the key in its error about a damaged file.
+  const join = /"join": ?"([^"]+)"/.exec((await image?.file('plumpos/config.json'))?.toString() ?? '')?.[1];
   return { id, arch, join, kernels: [...menu.matchAll(/^LABEL ([\w.]+)$/gm)].map(([, name = '']) => name) };
 }
 

@@ -94,6 +94,7 @@ async function untilStatus({ watch }: Boot, isDone: (status: Status) => boolean,
 
 /** Takes whatever the PC can still give. */
 async function keepEvidence({ vm }: Boot, prefix: string): Promise<void> {
+  for (const old of ['screen.png', 'hardware.txt', 'agent.txt']) await rm(`${prefix}-${old}`, { force: true });
   await writeFile(`${prefix}-console.txt`, `${vm.console.lines.join('\n')}\n`);
   await vm.qmp.execute('screendump', { filename: `${prefix}-screen.png`, format: 'png' }).catch(() => {});
   if (!vm.channel.open) return;

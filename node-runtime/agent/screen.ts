@@ -77,7 +77,7 @@ function memberText({ members }: Status, nodes: readonly NodeView[]): string {
 }
 
 function problemLines({ checks, hasSecret }: Status, code: string | undefined): string[] {
-  const problems = checks.filter((check) => !check.ok && !(check.name === 'key' && !hasSecret));
+  const problems = checks.filter((check) => !check.ok && !check.text.startsWith('no cluster secret'));
   const key = hasSecret
     ? []
     : [

@@ -60,10 +60,12 @@ test('inspect reads a stick, raw or as a directory of files', async (t) => {
     '/',
     place.path('files'),
   ]);
-  for (const name of ['stick', 'files'])
-    t.regex((await place.run('inspect', name)).stdout, /correct for all \d+ files/);
-  rmSync(place.path('files/plumpos/root.squashfs'));
-  t.regex((await place.run('inspect', 'files')).stderr, /is damaged: plumpos\/root.squashfs/);
+  t.regex((await place.run('inspect', 'stick')).stdout, /correct for all \d+ files/);
+  t.regex((await place.run('inspect', 'files')).stdout, /correct for \d+ files; boot loaders and menus are not/);
+  for (const name of ['plumpos/root.squashfs', 'EFI/BOOT/BOOTX64.EFI', 'contents.json']) {
+    rmSync(place.path(`files/${name}`));
+    t.regex((await place.run('inspect', 'files')).stderr, new RegExp(`(is damaged:.*|without) ${name}`));
+  }
 });
 
 test('inspect reads an image that has no contents.json, as the first release wrote it', async (t) => {

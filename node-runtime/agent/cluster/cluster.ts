@@ -183,7 +183,8 @@ export class Cluster implements AsyncDisposable {
         readKeyFileIfThere(this.#keyFile()) ?? (config.join === undefined ? undefined : decodeJoinCode(config.join))
       );
     } catch (error) {
-      this.#secretError = messageOf(error);
+      const source = existsSync(this.#keyFile()) ? '' : 'the boot medium is damaged, or plumpos.join= is wrong: ';
+      this.#secretError = `${source}${messageOf(error)}`;
       this.#deps.events.publish('cluster.key', this.#secretError);
       return undefined;
     }

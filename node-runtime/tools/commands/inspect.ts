@@ -64,8 +64,9 @@ function inspectionText(found: Inspection): string {
     .join('');
 }
 
-function checksumText({ filesChecked, checksumFile, damaged }: Inspection): string {
+function checksumText({ filesChecked, filesSkipped, checksumFile, damaged }: Inspection): string {
   if (damaged.length > 0) return `WRONG for ${damaged.join(', ')}`;
+  if (filesSkipped > 0) return `correct for ${filesChecked} files; boot loaders and menus are not compared in a copy`;
   const checked = [
     ...(filesChecked > 0 ? [`all ${filesChecked} files`] : []),
     ...(checksumFile === null ? [] : [`the whole image (${path.basename(checksumFile)})`]),

@@ -29,6 +29,8 @@ export interface Inspection extends Partial<Omit<IsoContents, 'files' | 'format'
   readonly rootShell: 'none' | 'open' | 'password';
   /** The number of files that were compared with the checksums inside the image. */
   readonly filesChecked: number;
+  /** The number of boot loaders and menus that were not compared, because tools replace them in a copy of the files. */
+  readonly filesSkipped: number;
   /** The checksum file beside the image with which the whole image was compared. */
   readonly checksumFile: string | null;
   /** What differs from its checksum. */
@@ -49,7 +51,11 @@ interface Medium {
 export async function inspectIso(file: string): Promise<Inspection> {
   const refuse = (problem: string) => new PlumpError('PLUMP_IMAGE', `${file} ${problem}`);
   try {
-    if (existsSync(path.join(file, CONFIG_FILE))) return await inspect(file, filesIn(file));
+    if (statSync(file).isDirectory()) {
+      const lacking = [CONFIG_FILE, CONTENTS_FILE].find((name) => !existsSync(path.join(file, name)));
+      if (lacking === undefined) return await inspect(file, filesIn(file));
+      throw refuse(`is a directory without ${lacking}: copy all files of the image, or name the ISO file itself`);
+    }
     await using handle = await open(file);
     const iso = await openIso(readAt(handle));
     if (iso === undefined) throw refuse('is not an ISO image');
@@ -60,7 +66,7 @@ export async function inspectIso(file: string): Promise<Inspection> {
   } catch (error) {
     if (error instanceof PlumpError && error.code === 'PLUMP_IMAGE') throw error;
     const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT' || code === 'EISDIR') throw refuse(code === 'ENOENT' ? 'does not exist' : 'is a directory');
+    if (code === 'ENOENT') throw refuse('does not exist');
     if (code === 'EACCES') throw refuse('is not readable by this user');
     // The message of a syntax error quotes the text, which may contain the cluster key.
     throw refuse(
@@ -78,7 +84,7 @@ function filesOf(iso: IsoImage, handle: FileHandle): Medium {
   };
 }
 
-/** Tools such as Rufus replace the boot loader and change its menu. */
+/** Tools such as Rufus replace the boot loader and change its menu. A UEFI PC needs the files that are missing. */
 function filesIn(directory: string): Medium {
   const existing = (name: string) => [path.join(directory, name)].find((file) => existsSync(file));
   const entries = readdirSync(directory, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
@@ -87,7 +93,9 @@ function filesIn(directory: string): Medium {
     textOf: async (name) => existing(name) && readFileSync(path.join(directory, name), 'utf8'),
     contentsOf: async (name) =>
       existing(name) === undefined ? undefined : createReadStream(path.join(directory, name)),
-    isKept: (name) => /^plumpos\/[^/]+$|^boot\/[^/]+\/(vmlinuz|initrd\.img)$/.test(name),
+    isKept: (name) =>
+      /^plumpos\/[^/]+$|^boot\/[^/]+\/(vmlinuz|initrd\.img)$/.test(name) ||
+      (/^EFI\/|\/grub\.cfg$/.test(name) && existing(name) === undefined),
   };
 }
 
@@ -115,6 +123,7 @@ async function inspect(file: string, medium: Medium): Promise<Inspection> {
     key: config['join'] !== undefined,
     rootShell: config['rootShell'] === undefined ? 'none' : config['rootShell'] === 'open' ? 'open' : 'password',
     filesChecked: files.length,
+    filesSkipped: listed.length - files.length,
     checksumFile: beside?.file ?? null,
     damaged,
   };
