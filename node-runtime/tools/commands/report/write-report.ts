@@ -20,6 +20,7 @@ import type { AgentClient } from '../../client/agent-client.ts';
 import { readText } from '../../../system/linux/files/read-text.ts';
 import { runCommand } from '../../../system/linux/process/run-command.ts';
 import { PROTOCOL } from '../../../common/model/member/member.ts';
+import { withoutControls } from '../../../common/base/controls.ts';
 import { PATHS } from '../../../common/model/paths.ts';
 import {
   eventEntry,
@@ -52,6 +53,12 @@ export async function writeReport(file: string, { agent, version, readLog }: Rep
       .split('\n')
       .slice(-MAX_LOG_LINES)
       .flatMap((line) => logEntry(line) ?? []);
+  const hardware = async () => {
+    const nodes = await agent.hardware({ withReport: true });
+    for (const { name, error } of nodes)
+      if (error !== undefined) missing.set(withoutControls(`the hardware of ${name}`), withoutControls(error));
+    return hardwareEntries(nodes);
+  };
   const report = {
     format: 1,
     time: new Date().toISOString(),
@@ -67,7 +74,7 @@ export async function writeReport(file: string, { agent, version, readLog }: Rep
     members: await part('members', async () => memberEntries(await agent.nodes())),
     events: await part('events', async () => (await agent.events()).map((event) => eventEntry({ ...event }))),
     log: await part('log', logEntries),
-    hardware: await part('hardware', async () => hardwareEntries(await agent.hardware({ withReport: true }))),
+    hardware: await part('hardware', hardware),
     missing: [...missing.keys()],
   };
   writePrivately(file, `${JSON.stringify(report, null, 1)}\n`, io.env);

@@ -81,8 +81,11 @@ kernel_warnings() {
 		!/^<[0-4]>/ || /plumpos|[Ss]erial ?[Nn]|[Cc]ommand line/ { next }
 		{ text = $0; sub(/^<.>(\[[ 0-9.]*\] )?/, "", text); time = $0; sub(/^<.>\[ */, "", time) }
 		since == "" || (/^<.>\[/ && time + 0 < since + 0) { print text; next }
-		text ~ /^[a-zA-Z0-9_-]+ ([0-9a-f]+:[0-9a-f:.]+|[0-9]+-[0-9.:]+)( [a-z0-9]+)?: / ||
-			text ~ /^(mce: |ata[0-9.]+: |EDAC |ACPI |SQUASHFS error: |I\/O error, dev |CPU[0-9]+: |thermal |clocksource: |nvme nvme|mmc[0-9]+: )/ { print text; next }
+		/oom-killer|[Cc]omm[:=]|[^ ]\[[0-9]+\]|[Kk]illing|SIGBUS/ { hidden++; next }
+		text ~ /^[a-zA-Z0-9_-]+ ([0-9a-f]+:[0-9a-f:.]+|(usb)?[0-9]+-(port)?[0-9.:]+)( [a-z0-9]+)?: / ||
+			text ~ /^((mce|ata[0-9.]+|mmc[0-9]+|CPU[0-9]+|NMI|DMAR|AMD-Vi|clocksource|irq [0-9]+|Memory failure|SQUASHFS error): )/ ||
+			text ~ /^(EDAC [A-Za-z0-9]+: |ACPI( BIOS)?( Error| Warning)?( \(bug\))?: |thermal thermal_zone|nvme nvme[0-9])/ ||
+			text ~ /^((.[0-9]+.)?\[Hardware Error\]: |[a-zA-Z\/ ]+ error, dev [a-z0-9]+, sector )/ { print text; next }
 		{ hidden++ }
 		END { if (hidden) print "(" hidden " later lines are left out, because they may name a job)" }'
 }
