@@ -2,7 +2,7 @@
 
 /** The layers and their features. A feature may import only those that are listed before it. */
 const LAYERS = {
-  common: ['base', 'guesses', 'model', 'display', 'cli', 'terminal', 'events'],
+  common: ['base', 'shell', 'guesses', 'model', 'display', 'cli', 'terminal', 'events'],
   system: ['linux', 'native', 'criu', 'engine'],
   network: ['rpc', 'nic', 'discovery', 'overlay', 'membership', 'admit'],
   jobs: ['job', 'homefs', 'home-services', 'host', 'home', 'mfs'],
@@ -26,6 +26,7 @@ const EVERY_COMMAND = [...EVERY_TOOL, 'system/linux/', 'tools/head/'];
 const NARROWER: Readonly<Record<string, readonly string[]>> = {
   'system/engine/': [],
   'tools/': EVERY_TOOL,
+  'tools/client/agent-restarts.ts': [...EVERY_TOOL, 'tools/head/'],
   'tools/head/': ['common/', 'system/linux/'],
   'tools/serve/': [...EVERY_COMMAND, 'network/nic/', 'network/overlay/', 'network/admit/'],
   'tools/web/demo/': ['common/', 'jobs/home/', 'policy/'],
@@ -38,7 +39,7 @@ const NARROWER: Readonly<Record<string, readonly string[]>> = {
   'tools/commands/web.ts': [...EVERY_TOOL, 'tools/web/'],
 };
 
-const PURE = /\/core\/|^common\/(base|guesses|model|display)\//;
+const PURE = /\/core\/|^common\/(base|shell|guesses|model|display)\//;
 const SIMULATOR = 'policy/balance/simulator/';
 const KEPT_APART = ['jobs/home/core/migration/', 'jobs/home/core/checkpoints/'];
 

@@ -1,5 +1,6 @@
 // Finds the programs and scripts in a command. Otherwise a sweep would mix the results of two versions without a notice.
 import { INTERPRETER_COMMANDS } from './programs.ts';
+import { callsIn } from '../shell/syntax-tree.ts';
 
 const INTERPRETER = new RegExp(`(?:^|/)(?:\\.|source|${INTERPRETER_COMMANDS.join('|')})[\\d.]*$`);
 const SCRIPT_NAME = /\.(?:sh|py|pl|rb|js|php|lua|jl|R|m|awk|jar)$/;
@@ -12,9 +13,9 @@ export interface ProgramWord {
 
 /** Options, assignments and the targets of redirections are left out. */
 export function programWords(command: string): ProgramWord[] {
-  const simpleCommands = command.replace(/[<>]+&?\s*[^\s;&|()]+/g, ' ').split(/[;&|()`\n]/);
-  return simpleCommands.flatMap((simple) => {
-    const quoted = simple.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? [];
+  const calls = callsIn(command)?.map(({ name, args }) => [name, ...args].map(({ text }) => text));
+  // With -q, the words of a command need not be valid shell text.
+  return (calls ?? [command.split(' ')]).flatMap((quoted) => {
     const words = quoted.map((word) => word.replace(/["']/g, '')).filter((word) => !/^(?:-|\w+=)/.test(word));
     return words.map((word, index): ProgramWord => {
       const isScript = SCRIPT_NAME.test(word) || INTERPRETER.test(words[index - 1] ?? '');

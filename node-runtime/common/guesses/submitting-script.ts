@@ -1,4 +1,6 @@
-// Guesses how a Slurm job file uses Slurm's commands.
+// Guesses how a Slurm job file uses Slurm's commands. It reads the calls of a shell script. Patterns also search each
+// line, which covers other languages, here-documents, commands in variables and files that do not parse.
+import { type Call, callsIn } from '../shell/syntax-tree.ts';
 
 const SUBMITTERS = ['sbatch', 'snakemake', 'nextflow'];
 const QUERIES = ['squeue', 'sacct', 'scontrol'];
@@ -21,19 +23,32 @@ const PRINTED = /\b(?:echo|printf|print)\b\(?(?:[^;&|"'`$]|\$(?!\()|'[^']*'|"(?:
 const CONDITION = /(?:^|[\s;&|({])(?:while|until)\s(.*?)(?=;\s*do\b|$)/g;
 /** Longer lines are data, on which the patterns would be slow. */
 const MAX_LINE_LENGTH = 2000;
+const SHELL_SCRIPT = /^(?!#!)|^#!.*\b(?:ba|da|a|z|m?k)?sh\b/;
 
 /** On a host, such a job could not submit, and its later stages would never run. */
 export function submitsJobs(script: string): boolean {
-  return codeLines(script).some((line) => LIST_CALL.test(line) || calls(line, SUBMITTERS));
+  const lines = [...shellCalls(script).map(lineOf), ...codeLines(script)];
+  return lines.some((line) => LIST_CALL.test(line) || calls(line, SUBMITTERS));
 }
 
 /** Whether a loop ends on a query. If that is refused, the script goes on before the jobs that it waits for have ended. */
 export function awaitsJobs(script: string): boolean {
+  if (shellCalls(script).some((call) => call.isCondition && calls(lineOf(call), QUERIES))) return true;
   return codeLines(script)
     .join('\n')
     .replaceAll(/\\\n|(?<=\||&&) *\n/g, ' ')
     .split('\n')
     .some((line) => [...line.matchAll(CONDITION)].some(([, condition = '']) => calls(condition, QUERIES)));
+}
+
+function shellCalls(script: string): Call[] {
+  return (SHELL_SCRIPT.test(script) ? callsIn(script) : undefined) ?? [];
+}
+
+/** Writes a call as one line in which each word stays one word. */
+function lineOf({ name, args }: Call): string {
+  const words = [name, ...args].map(({ value }) => value.replaceAll(/[^\w./=-]/g, '_'));
+  return words.join(' ').slice(0, MAX_LINE_LENGTH);
 }
 
 function codeLines(script: string): string[] {

@@ -22,6 +22,27 @@ test('a line that starts sbatch or a workflow driver counts', (t) => {
     t.true(submitsJobs(`#!/bin/sh\n${line}\n`), line);
 });
 
+test('a submission is found after a quoted # and behind any launcher', (t) => {
+  for (const line of [
+    'grep -v " #" list >jobs && sbatch next.sh',
+    String.raw`find . -name '*.sh' -exec sbatch {} \;`,
+    'timeout -s KILL 10 sbatch next.sh',
+    'flock lock sbatch next.sh',
+    `flock lock -c 'cd next && stdbuf -o L conda run -n flow snakemake'`,
+  ])
+    t.true(submitsJobs(`#!/usr/bin/env bash\n${line}\n`), line);
+});
+
+test('a submission is found in a here-document, in a variable, and in a file that does not parse', (t) => {
+  for (const lines of [
+    'bash <<END\nsbatch a\nEND',
+    'next=(sbatch a)',
+    'if then (\nsbatch a',
+    `${'( '.repeat(9e4)}\nsbatch a`,
+  ])
+    t.true(submitsJobs(`#!/bin/bash\n${lines}\n`), lines.slice(0, 40));
+});
+
 test('comments, messages, names and queries do not count', (t) => {
   for (const line of [
     '# run this with: sbatch job.sh',
@@ -39,6 +60,7 @@ test('comments, messages, names and queries do not count', (t) => {
     'for d in a; do cd $d/snakemake; done',
     'conda run -n snakemake python a.py',
     'WORK=/data/nextflow',
+    'ssh cluster sbatch job.sh',
     'squeue -u $USER; sacct -j $SLURM_JOB_ID',
   ])
     t.false(submitsJobs(`#!/bin/sh\n${line}\n`), line);
@@ -51,6 +73,8 @@ test('a script awaits jobs if the condition of a loop has a query', (t) => {
     'date; until [[ "$(sacct -nX -j $id -o state)" == *COMPLETED* ]]; do',
     'while true; do while sleep 1 &&\n  scontrol show job $id | grep -q RUNNING; do',
     'while ! \\\n  squeue -j $id; do',
+    'while sleep 5\n  squeue -h -j $id | grep -q .\ndo :; done',
+    'until\n  ! timeout -s KILL 9 squeue -h | grep -q " #"\ndo :; done',
   ])
     t.true(awaitsJobs(`#!/bin/sh\n${lines}\n`), lines);
   for (const lines of [

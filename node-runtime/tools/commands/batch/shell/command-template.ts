@@ -7,7 +7,8 @@ import { exportedFunctions } from '../../../../common/cli/caller.ts';
 import { PlumpError } from '../../../../common/base/errors.ts';
 import type { Io } from '../../../../common/cli/verb.ts';
 import { checkArguments } from './argument-check.ts';
-import { type JobInput, MARKERS, markPlaceholders, type Notation, type Placeholder } from './placeholders.ts';
+import { MARKERS } from '../../../../common/shell/shell-words.ts';
+import { type JobInput, markPlaceholders, type Notation, type Placeholder } from './placeholders.ts';
 import { PLAIN_TEXT, SecondReadings } from './second-readings.ts';
 import { type Quoting, ShellCommand, WORD_END, WORD_START } from './shell-context.ts';
 

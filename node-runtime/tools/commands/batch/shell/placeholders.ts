@@ -33,9 +33,6 @@ export interface Notation {
   readonly appends: boolean;
 }
 
-/** Each placeholder becomes one character of this range, which no byte string contains and no shell parser treats specially. */
-export const MARKERS = /[\u3400-\ud7ff]/g;
-export const ONE_MARKER = new RegExp(`^${MARKERS.source}$`);
 const FIRST_MARKER = 0x3400;
 const WORD_IN_BRACES = /(?<!\$)\{([A-Za-z_\x80-\xff][\w\x80-\xff -]*)[./]{0,2}\}/g;
 

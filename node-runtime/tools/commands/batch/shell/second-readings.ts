@@ -1,11 +1,11 @@
 // Finds where a shell reads the text of an argument again, as with eval, trap and sh -c. The argument is quoted where the
 // script is known and its place there is plain. Anywhere else in such text, it must have no special characters.
-import { type Command, forEachChild, parse, type Redirection, type SyntaxNode } from 'unbash';
+import { type Command, type Redirection, type SyntaxNode } from 'unbash';
 import { PlumpError } from '../../../../common/base/errors.ts';
-import { MARKERS, ONE_MARKER } from './placeholders.ts';
-import { readCommand, type Reader } from './script-runners.ts';
+import { commandWords, type Place, walkScript } from '../../../../common/shell/syntax-tree.ts';
+import { readCommand, type Reader } from '../../../../common/shell/script-runners.ts';
 import { type Context, type Quoting, ShellCommand } from './shell-context.ts';
-import { type ShellWord, shellWord } from './shell-words.ts';
+import { MARKERS, ONE_MARKER, type ShellWord, shellWord } from '../../../../common/shell/shell-words.ts';
 import { VariableFlows } from './variable-flows.ts';
 
 interface Scope {
@@ -53,7 +53,7 @@ export class SecondReadings {
     this.#command = command;
     this.scripts = [outer];
     this.flows = new VariableFlows(command);
-    this.#visit(parse(command), undefined, { source: command, depth: 0, program: 'sh', stdin: this.#restrict });
+    walkScript<Scope>({ source: command, depth: 0, program: 'sh', stdin: this.#restrict }, this.#visit);
     for (const { name, text } of this.flows.variables) {
       if (!SPECIAL_VARIABLE.test(name)) continue;
       this.#restrict(`the variable ${name}`, text);
@@ -74,29 +74,26 @@ export class SecondReadings {
     this.#unknown.push([text, program]);
   };
 
-  #visit(node: SyntaxNode, parent: SyntaxNode | undefined, outer: Scope): void {
-    const source = (node.type === 'Script' ? node.source : undefined) ?? outer.source;
+  readonly #visit = ({ node, parent, text }: Place, outer: Scope): Scope => {
     const changesStdin = /^(Pipeline|Redirected|Function|ProcessSubstitution|Coproc)$/.test(node.type);
-    const scope = { ...outer, source, ...(changesStdin && { stdin: this.#restrict }) };
-    const text = source.slice(node.pos, node.end);
+    const scope = changesStdin ? { ...outer, stdin: this.#restrict } : outer;
     this.flows.addNode(node, text);
     if (node.type === 'ParameterExpansion' && text.endsWith('@P}')) this.#restrict('${…@P}', text);
-    if (node.type === 'Redirect' && /^[<>]&$/.test(node.operator) && !this.scripts[0]?.canRewrite(node, source))
+    if (node.type === 'Redirect' && /^[<>]&$/.test(node.operator) && !this.scripts[0]?.canRewrite(node, scope.source))
       this.#restrict(node.operator, text);
     if (node.type === 'Command') this.#visitCommand(node, parent, scope);
-    forEachChild(node, (child) => this.#visit(child, node, scope));
-  }
+    return scope;
+  };
 
   #visitCommand(command: Command, parent: SyntaxNode | undefined, outer: Scope): void {
-    const { name, args } = command;
+    const { name } = command;
     if (name === undefined) return;
     const scope = { ...outer, stdin: this.#stdinOf(command, parent, outer) };
     // Such a name would be split into a program and its arguments.
     for (const { type, text } of name.parts ?? [])
       if (type.endsWith('Expansion')) this.#restrict("the command's name", text);
     if (scope.depth > 0 && ONE_MARKER.test(name.text)) this.#restrict(scope.program, name.text);
-    const words = [name, ...args].map((word) => shellWord(word, scope.source));
-    readCommand(words, {
+    readCommand(commandWords(command, scope.source), {
       call: (program, rest) => this.#call(program, rest),
       script: (program, script) => this.#read(script, { ...scope, program }),
       onlyWord: (script) => {
@@ -150,7 +147,7 @@ export class SecondReadings {
         this.#quotings.set(marker, quotings);
       } else this.#restrict(program, marker);
     }
-    this.#visit(parse(source), undefined, { ...outer, source, depth: depth + 1 });
+    walkScript({ ...outer, source, depth: depth + 1 }, this.#visit);
   }
 }
 

@@ -1,8 +1,9 @@
 // Parses a shell command to find out how each placeholder in it is quoted, and whether it is part of arithmetic.
-import { type Command, forEachChild, type HereDoc, parse, type Redirect, type SyntaxNode, type Word } from 'unbash';
+import { type Command, forEachChild, type HereDoc, type Redirect, type SyntaxNode, type Word } from 'unbash';
 import { textOf } from '../../../../common/base/byte-text.ts';
 import { PlumpError } from '../../../../common/base/errors.ts';
-import { MARKERS } from './placeholders.ts';
+import { MARKERS } from '../../../../common/shell/shell-words.ts';
+import { type Place, walkScript } from '../../../../common/shell/syntax-tree.ts';
 
 /**
  * `words` and `word` are unquoted; in the second, several arguments must form one word, as in an assignment. `double`
@@ -93,7 +94,7 @@ export class ShellCommand {
   constructor(command: string, repeats: (marker: string) => boolean) {
     this.#command = command;
     this.#repeats = repeats;
-    this.#visit(parse(command), undefined, { ...UNQUOTED, isQuotable: true, source: command });
+    walkScript<Scope>({ ...UNQUOTED, isQuotable: true, source: command }, (place, outer) => this.#visit(place, outer));
   }
 
   /** The command, with the repeated words enclosed. */
@@ -118,13 +119,10 @@ export class ShellCommand {
     return operator === '>&' && isStdout && !isVariable && source === this.#command;
   }
 
-  #visit(node: SyntaxNode, parent: SyntaxNode | undefined, outer: Scope): void {
-    const source = (node.type === 'Script' ? node.source : undefined) ?? outer.source;
-    const text = source.slice(node.pos, node.end);
+  #visit({ node, parent, text }: Place, outer: Scope): Scope {
     const isQuotable = outer.isQuotable && QUOTABLE.has(node.type) && !isBackquoted(node) && !isIndex(node, parent);
     const scope = {
       ...outer,
-      source,
       isQuotable,
       ...CONTEXTS[node.type],
       ...this.#contextIn(parent, node, text, outer),
@@ -137,9 +135,9 @@ export class ShellCommand {
     this.hasArray ||= usesArray(node);
     this.hasFunction ||= node.type === 'Function' && hasMarker(text);
     if (node.type === 'HereDoc') this.#unquote(node, scope);
-    if (node.type === 'Redirect' && this.canRewrite(node, source)) this.#addBothOutputs(node);
+    if (node.type === 'Redirect' && this.canRewrite(node, scope.source)) this.#addBothOutputs(node);
     if (node.type === 'Word' && scope.quoting === 'words' && parent?.type !== 'Redirect') this.#enclose(node, scope);
-    forEachChild(node, (child) => this.#visit(child, node, scope));
+    return scope;
   }
 
   /** Returns the changes to the context that depend on more than the node's type. */

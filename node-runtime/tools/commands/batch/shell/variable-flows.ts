@@ -1,7 +1,6 @@
 // Follows the arguments of a job through the variables and functions of its command.
 import type { SyntaxNode } from 'unbash';
-import { MARKERS } from './placeholders.ts';
-import { COMPUTED, type ShellWord } from './shell-words.ts';
+import { COMPUTED, MARKERS, type ShellWord } from '../../../../common/shell/shell-words.ts';
 
 /** An assignment to this name may change any variable. */
 const ANY_NAME = '*';

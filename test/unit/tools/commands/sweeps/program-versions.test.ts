@@ -24,6 +24,8 @@ test('programs and scripts are watched, and data and outputs are not', (t) => {
     ['sim {} ~/data', 'sim'],
     ['A=1 timeout 5 "$HOME/sim" {} >>~/fit.py', 'sim'],
     ['sh -e ~/job {} | python3 -W ignore ~/fit.py', 'job fit.py'],
+    [`nice -n 5 sh -c 'sim "$1" | awk -f ~/job' sh {}`, 'sim'],
+    ['sim f(x) {}', 'sim'],
     ['{} ~/missing.sh', ''],
   ] as const) {
     const programs = programsOf(command, { HOME: directory, PATH: directory });

@@ -1,13 +1,12 @@
 // Knows which builtins and programs give their arguments or their stdin to a shell.
-import { MARKERS, ONE_MARKER } from './placeholders.ts';
-import { COMPUTED, type ShellWord } from './shell-words.ts';
+import { COMPUTED, MARKERS, ONE_MARKER, type ShellWord } from './shell-words.ts';
 
 type Words = readonly ShellWord[];
 
 /** Receives what a command does with its words. A word that is not reported stays text. */
 export interface Reader {
   /** A builtin or a program is called, perhaps by another one. */
-  call(program: string, args: Words): void;
+  call(program: string, args: Words, name: ShellWord): void;
   /** A POSIX shell runs these words, joined by spaces. */
   script(program: string, words: Words): void;
   /** This word alone is a script, so a word after it is no part of that script. */
@@ -99,7 +98,7 @@ const RUNNERS = new Map<string, Runner>([
 export function readCommand([name, ...args]: Words, reader: Reader): void {
   if (name === undefined) return;
   const program = programOf(name);
-  reader.call(program, args);
+  reader.call(program, args, name);
   if (TEXT_BUILTINS.has(program)) return;
   const fallback = WRAPPERS.has(program) ? wrapper : BUILTINS.has(program) ? unknown : otherProgram;
   (RUNNERS.get(program) ?? (isShell(program) ? shell : fallback))(program, args, reader);

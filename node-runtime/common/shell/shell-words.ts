@@ -13,6 +13,10 @@ export interface ShellWord {
 /** It is a valid expansion, so that a value can be parsed as a script. */
 export const COMPUTED = '${_computed}';
 
+/** Each placeholder of a batch becomes one character of this range, which no byte string contains and no shell parser treats specially. */
+export const MARKERS = /[\u3400-\ud7ff]/g;
+export const ONE_MARKER = new RegExp(`^${MARKERS.source}$`);
+
 /** These give a number, or text that is quoted for a shell. */
 const HARMLESS = /^\$(\{#\w*\}|\{[\w@*[\]]+@Q\}|\(printf (%q|'%q ?'|"%q ?") [^;&|\n]*\))$/s;
 
