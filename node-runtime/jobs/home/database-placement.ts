@@ -2,12 +2,13 @@
 import { textOf } from '../../common/base/byte-text.ts';
 import type { Job, JobOptions } from '../job/core/job.ts';
 import { hasEnded } from '../job/core/job-state.ts';
-import type { UnfollowedMount } from '../../common/model/job/guest-ops.ts';
 import type { NodeView } from '../../common/model/member/member.ts';
 import { isaObstacle } from '../../common/model/cpu/isa-level.ts';
 import { sameCpuObstacle } from '../../common/model/cpu/same-cpu.ts';
 import { maskAllows } from './core/job-mask.ts';
-import { type HomeNeeds, WAL_REASON } from './home-needs.ts';
+import { WAL_REASON } from '../../common/model/obstacles/job-kinds.ts';
+import { obstacle, type Obstacle } from '../../common/model/obstacles/obstacle.ts';
+import type { HomeNeeds } from './home-needs.ts';
 
 /** Where a job that uses a database runs: at home, or on the member with this overlay address. */
 type DatabaseHost = 'home' | readonly string[];
@@ -40,7 +41,7 @@ export class DatabaseUsers {
 /** The placement of a job that uses such a database. It replaces the user's own. */
 export interface DatabasePlacement {
   readonly options: { readonly where: DatabaseHost; readonly nomig?: true; readonly databases: readonly string[] };
-  readonly used: readonly UnfollowedMount[];
+  readonly used: readonly Obstacle[];
   /** Tells the user that the job does not run where they asked. */
   readonly note: string | undefined;
 }
@@ -69,7 +70,7 @@ export function placeWithDatabases(
   const isAsAsked = host !== undefined && allowed.includes(host);
   return {
     options: { where, databases: paths, ...(where === 'home' ? {} : { nomig: true }) },
-    used: where === 'home' ? paths.map((path) => ({ path, reason: WAL_REASON })) : [],
+    used: where === 'home' ? paths.map((path) => obstacle('home-database', { path })) : [],
     note: isAsAsked
       ? undefined
       : `the job runs on ${host?.name}, where ${textOf(paths[0] ?? '')} is open: ${WAL_REASON}`,

@@ -5,14 +5,17 @@ import { textOf } from '../../common/base/byte-text.ts';
 import { mountOf, touchedMounts } from '../job/core/home-mounts.ts';
 import type { UnfollowedMount } from '../../common/model/job/guest-ops.ts';
 import type { HomeMount } from '../../common/model/job/job-spec.ts';
+import { obstacle, type Obstacle } from '../../common/model/obstacles/obstacle.ts';
 import { findClues } from '../../common/guesses/clues.ts';
 import { withFileOn } from './linux/file-on-mount.ts';
 import type { RunRequest } from './wire/decode.ts';
 
 /** What a command needs of its home. */
 export interface HomeNeeds {
-  /** The things that it uses and that keep it at home, each with the reason. */
-  readonly used: readonly UnfollowedMount[];
+  /** The mounts that it uses and that are not served. */
+  readonly mounts: readonly UnfollowedMount[];
+  /** The other things that keep it at home. */
+  readonly used: readonly Obstacle[];
   /** Messages for the user. */
   readonly notes: readonly string[];
   /** Its SQLite databases in WAL mode. `isOpen` means that some process appears to have one open. */
@@ -28,10 +31,6 @@ export interface NeedsContext {
   readonly isSentAway: boolean;
 }
 
-export const WAL_REASON = 'a SQLite database in WAL mode works on only one member at a time';
-const DIRECTORY_LOCK_REASON = 'it may lock a directory, and such a lock holds only on one member';
-const SYSTEM_V_REASON = 'its semaphores, queues and memory exist only on this machine';
-
 /** Both `plumpos run` and a capture decide by this. */
 export function findHomeNeeds(request: RunRequest, context: NeedsContext): HomeNeeds {
   const { argv, env, extras = [] } = request.program;
@@ -43,41 +42,41 @@ export function findHomeNeeds(request: RunRequest, context: NeedsContext): HomeN
     isOpen: inspect(`${file}-shm`, context, () => true) === true,
   }));
   const inMemory = clues.sharedMemory.map((entry) => ({ ...entry, exists: isPresent(textOf(entry.path)) }));
+  const each = (
+    kind: 'unreadable-program' | 'memory-file' | 'home-fifo' | 'locks-directory',
+    files: readonly string[],
+  ) => files.map((file) => obstacle(kind, { path: file }));
+  const shared = (isWanted: (entry: (typeof inMemory)[number]) => boolean) =>
+    inMemory.filter(isWanted).map((entry) => entry.path);
+  const isDirectory = (file: string) => inspect(file, context, (opened) => statSync(opened).isDirectory()) === true;
   const certain = [
-    ...touchedMounts(context.unfollowed, pathsOf(context.cwd, request)).filter(({ mfs }) => mfs !== true),
     ...extras.flatMap(({ fd, kind }) =>
-      typeof kind === 'object' && 'real' in kind ? [{ path: `descriptor ${fd}`, reason: cannotForward(fd) }] : [],
+      typeof kind === 'object' && 'real' in kind ? obstacle('home-descriptor', { fd }) : [],
     ),
-    ...request.unreadable.map((file) => ({ path: file, reason: 'its user may execute it, but not read it' })),
-    ...inMemory.filter(({ exists, isArgument }) => exists && isArgument).map(asSharedMemory),
+    ...each('unreadable-program', request.unreadable),
+    ...each(
+      'memory-file',
+      shared(({ exists, isArgument }) => exists && isArgument),
+    ),
   ];
   const suspected = [
-    ...inMemory.filter(({ exists, isArgument }) => exists !== isArgument).map(asSharedMemory),
-    ...request.specials.map((file) => ({
-      path: file,
-      reason: 'a FIFO or socket connects only processes of one member',
-    })),
-    ...clues.locked
-      .filter((file) => inspect(file, context, (opened) => statSync(opened).isDirectory()) === true)
-      .map((directory) => ({ path: directory, reason: 'a flock on a directory holds only on one member' })),
+    ...each(
+      'memory-file',
+      shared(({ exists, isArgument }) => exists !== isArgument),
+    ),
+    ...each('home-fifo', request.specials),
+    ...each('locks-directory', clues.locked.filter(isDirectory)),
     // With --home the user lets the job migrate, and it has System V objects of its own.
-    ...(clues.callsFlock && request.where !== 'home' ? [{ path: 'flock', reason: DIRECTORY_LOCK_REASON }] : []),
-    ...(clues.usesSystemV && request.where !== 'home' ? [{ path: 'System V IPC', reason: SYSTEM_V_REASON }] : []),
-    ...(clues.asksForWal && databases.length === 0 ? [{ path: 'SQLite', reason: WAL_REASON }] : []),
+    ...(clues.callsFlock && request.where !== 'home' ? [obstacle('calls-flock')] : []),
+    ...(clues.usesSystemV && request.where !== 'home' ? [obstacle('calls-system-v')] : []),
+    ...(clues.asksForWal && databases.length === 0 ? [obstacle('asks-for-wal')] : []),
   ];
   return {
+    mounts: touchedMounts(context.unfollowed, pathsOf(context.cwd, request)).filter(({ mfs }) => mfs !== true),
     used: context.isSentAway ? certain : [...certain, ...suspected],
     notes: request.dropped.map((fd) => `the job does not get descriptor ${fd}, which cannot reach other members`),
     databases,
   };
-}
-
-function asSharedMemory(entry: { readonly path: string }): UnfollowedMount {
-  return { path: entry.path, reason: 'it is in the memory of this machine' };
-}
-
-function cannotForward(fd: number): string {
-  return `it cannot be forwarded to other members (close it with ${fd}>&- if the program does not need it)`;
 }
 
 function isPresent(file: string): boolean {

@@ -29,6 +29,8 @@ import type { StartRequest } from './core/start/new-job.ts';
 import type { Say } from './run-server.ts';
 import { batchTaskIn, withoutBatchTask } from '../../common/model/job/batch-task.ts';
 import { ownHostName } from '../home-services/own-host-name.ts';
+import { obstacle, type Obstacle } from '../../common/model/obstacles/obstacle.ts';
+import { usesObstacle } from './core/start/placement.ts';
 
 export interface RunDeps {
   readonly home: Home;
@@ -48,7 +50,6 @@ export interface RunDeps {
 }
 
 /** The 32-bit image lacks the NAT for a job's own network, so its own jobs stay on it. */
-const NOT_SERVED: UnfollowedMount = { path: '/', reason: 'a 32-bit member does not serve its files' };
 
 /** The caller's identity and working directory come from the kernel. Only the options come from the request. */
 export async function runProgram(
@@ -90,7 +91,7 @@ export async function runProgram(
       limits: limitsOf(request),
       ...cores,
     },
-    used: isSmallHome ? [NOT_SERVED] : excessMounts(mounts),
+    used: isSmallHome ? [obstacle('small-home')] : excessMounts(mounts),
     hostNetwork: request.hostNetwork || isSmallHome,
     options: {
       ...options,
@@ -160,7 +161,7 @@ async function startAsAtHome(
   if (request.needsConfirmation) say('entered', '');
   const answer = await deps.home.start({
     ...start,
-    used: [...start.used, ...needs.used, ...(database?.used ?? [])],
+    used: [...start.used, ...needs.mounts.map(usesObstacle), ...needs.used, ...(database?.used ?? [])],
     options: database ? { ...unmasked, ...database.options } : options,
   });
   if ('job' in answer) for (const notice of deps.home.startNotices(answer.job)) say('warning', notice);
@@ -194,9 +195,8 @@ function inheritedFrom(outer: Outer | undefined): Pick<JobOptions, 'outer' | 'sa
 }
 
 /** Pins a job with too many mounts. With only some of them it would read and write the directories underneath. */
-function excessMounts(mounts: readonly HomeMount[]): UnfollowedMount[] {
-  if (mounts.length <= MAX_MOUNTS) return [];
-  return [{ path: '/', reason: `${mounts.length} file systems are mounted; the maximum for a job is ${MAX_MOUNTS}` }];
+function excessMounts({ length: count }: readonly HomeMount[]): Obstacle[] {
+  return count > MAX_MOUNTS ? [obstacle('many-mounts', { count, max: MAX_MOUNTS })] : [];
 }
 
 /** The limits and nice value that the deputy requests, capped by its real ones. */

@@ -1,7 +1,7 @@
 // Applies the rules that keep a job of `plumpos run` at home to the commands of running processes.
 import path from 'node:path';
 import { distinct, obstacle, type Obstacle } from '../../common/model/obstacles/obstacle.ts';
-import { findHomeNeeds, type HomeNeeds, type NeedsContext, WAL_REASON } from '../../jobs/home/home-needs.ts';
+import { findHomeNeeds, type HomeNeeds, type NeedsContext } from '../../jobs/home/home-needs.ts';
 import { decodeDeputyRequest } from '../../jobs/home/wire/decode.ts';
 import { runShim, userRecords } from '../../system/linux/process/shim.ts';
 import type { ProcessFacts, ProcessTree } from './core/process.ts';
@@ -21,7 +21,11 @@ export async function readCommandNeeds(tree: ProcessTree, mounts: Mounts): Promi
   const reasons = found.flatMap((needs) =>
     needs === undefined
       ? [obstacle('unread-script')]
-      : [...needs.used, ...needs.databases.map((database) => ({ ...database, reason: WAL_REASON }))].map(mountObstacle),
+      : [
+          ...needs.mounts.map(mountObstacle),
+          ...needs.used,
+          ...needs.databases.map(({ path: file }) => obstacle('home-database', { path: file })),
+        ],
   );
   return distinct(reasons);
 }

@@ -5,7 +5,13 @@ import { type KindRow, TRY_AGAIN } from './kind.ts';
 const AFTER_CLOSE = 'try again when the program has closed it';
 const START_THERE = "start it where it should run, with 'plumpos run --on NODE'";
 
-/** Journals store these by their texts, which therefore must not change. */
+const SPLIT_OFF = 'move its own computation into one of the jobs that it starts, which can run anywhere';
+const IF_HARMLESS = "'plumpos run --home' lets it migrate";
+const WITHOUT_WAL = "switch the database to 'PRAGMA journal_mode=DELETE'";
+export const WAL_REASON = 'a SQLite database in WAL mode works on only one member at a time';
+export const NOT_LISTED = "jobs get this file system only after 'plumpos mounts --add'";
+
+/** Journals store these by their texts, which therefore must not change. The first that fits a text is its kind. */
 export const PIN_KINDS = {
   locked: {
     text: 'locked (--nomig, plumpos lock)',
@@ -16,10 +22,55 @@ export const PIN_KINDS = {
     text: '--net host: it uses the network of home itself',
     remedy: 'leave out --net host, and use --publish for its ports',
   },
-  'outer-job': { text: 'it has started jobs of its own, whose deputies run inside it' },
-  'uses-store': { text: "it has used its user's store of Slurm jobs, which only home has" },
-  'submits-jobs': { text: 'it has submitted Slurm jobs' },
-  'needs-home': { text: 'it uses {path}: {cause}' },
+  'outer-job': { text: 'it has started jobs of its own, whose deputies run inside it', remedy: SPLIT_OFF },
+  'uses-store': { text: "it has used its user's store of Slurm jobs, which only home has", remedy: SPLIT_OFF },
+  'submits-jobs': { text: 'it has submitted Slurm jobs', remedy: SPLIT_OFF },
+  'home-descriptor': {
+    text: 'it uses descriptor {fd}: it cannot be forwarded to other members (close it with {fd}>&- if the program does not need it)',
+    remedy: 'give the program an ordinary file on that descriptor, or close it',
+  },
+  'unreadable-program': {
+    text: 'it uses {path}: its user may execute it, but not read it',
+    remedy: "let the user read the program, as with 'chmod a+r'",
+  },
+  'memory-file': {
+    text: 'it uses {path}: it is in the memory of this machine',
+    remedy: 'use an ordinary directory instead of /dev/shm',
+  },
+  'home-fifo': {
+    text: 'it uses {path}: a FIFO or socket connects only processes of one member',
+    remedy: "use a pipe, as in 'producer | plumpos run consumer'",
+  },
+  'locks-directory': {
+    text: 'it uses {path}: a flock on a directory holds only on one member',
+    remedy: 'lock a file instead',
+  },
+  'calls-flock': {
+    text: 'it uses flock: it may lock a directory, and such a lock holds only on one member',
+    remedy: `if it locks only files, ${IF_HARMLESS}`,
+  },
+  'calls-system-v': {
+    text: 'it uses System V IPC: its semaphores, queues and memory exist only on this machine',
+    remedy: `if only its own processes use them, ${IF_HARMLESS}`,
+  },
+  'asks-for-wal': { text: `it uses SQLite: ${WAL_REASON}`, remedy: WITHOUT_WAL },
+  'home-database': { text: `it uses {path}: ${WAL_REASON}`, remedy: WITHOUT_WAL },
+  'small-home': {
+    text: 'it uses /: a 32-bit member does not serve its files',
+    remedy: 'start it on a 64-bit member',
+  },
+  'many-mounts': {
+    text: 'it uses /: {count} file systems are mounted; the maximum for a job is {max}',
+    remedy: 'unmount some of them',
+  },
+  'unlisted-mount': {
+    text: `it uses {path}: ${NOT_LISTED}`,
+    remedy: "add its directory with 'plumpos mounts --add DIR', and start it again",
+  },
+  'needs-home': {
+    text: 'it uses {path}: {cause}',
+    remedy: 'copy those files to an ordinary directory, such as your home',
+  },
 } as const satisfies Record<string, KindRow>;
 
 export const JOB_KINDS = {
@@ -49,7 +100,7 @@ export const JOB_KINDS = {
   'awaited-lock': { text: 'another process waits for its lock on {path}', remedy: START_THERE },
   'wal-database': {
     text: 'the SQLite database {path} is open in WAL mode',
-    remedy: "switch the database to 'PRAGMA journal_mode=DELETE'",
+    remedy: WITHOUT_WAL,
   },
   'deleted-directory': { text: 'its directory {path} was deleted', remedy: 'start it in a directory that stays' },
   'deleted-large': { text: `{path} was deleted and holds more than ${GHOST_LIMIT_MB} MB`, remedy: AFTER_CLOSE },

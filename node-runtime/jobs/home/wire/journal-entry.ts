@@ -73,10 +73,12 @@ export function jobFromStored(stored: StoredJob): Job {
   };
 }
 
-/** Each kind of pin but one has a fixed text, which is its name in this format. */
+/** This format has only the text of a pin. */
 function storedPin(text: string): Obstacle {
   const kinds = Object.keys(PIN_KINDS) as (keyof typeof PIN_KINDS)[];
-  return { kind: kinds.find((kind) => PIN_KINDS[kind].text === text) ?? 'needs-home', text };
+  const patternOf = (template: string) => template.replace(/[()]/g, '\\$&').replace(/\{\w+\}/g, '.*');
+  const fits = (kind: keyof typeof PIN_KINDS) => new RegExp(`^${patternOf(PIN_KINDS[kind].text)}$`, 's').test(text);
+  return { kind: kinds.find(fits) ?? 'needs-home', text };
 }
 
 /** The journal does not tell `reserving` from `starting`, so a chosen host counts as the owner. */

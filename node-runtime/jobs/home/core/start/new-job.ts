@@ -1,5 +1,4 @@
 // Creates the record of a job from a start request.
-import type { UnfollowedMount } from '../../../../common/model/job/guest-ops.ts';
 import type { JobSpec } from '../../../../common/model/job/job-spec.ts';
 import type { HomeDeps } from '../home-deps.ts';
 import type { JobTable } from '../job-table.ts';
@@ -7,6 +6,7 @@ import type { Deputy, Job, JobOptions } from '../../../job/core/job.ts';
 import { type JobUsage, NO_USAGE } from '../../../job/core/job-usage.ts';
 import type { Lane } from './lanes.ts';
 import { pinnedObstacles, staysHome } from './placement.ts';
+import type { Obstacle } from '../../../../common/model/obstacles/obstacle.ts';
 
 type Deps = Pick<HomeDeps, 'settings' | 'self' | 'clock' | 'newToken'> & { readonly table: JobTable };
 
@@ -15,8 +15,8 @@ export interface StartRequest {
   readonly deputy: Deputy;
   /** Home adds the network: the job gets its own address unless `hostNetwork` is set. */
   readonly spec: Omit<JobSpec, 'orphanMs' | 'network' | 'stays'>;
-  /** The mounts that the job uses and that are not served, each with the reason. */
-  readonly used: readonly UnfollowedMount[];
+  /** What the job uses that only home has. */
+  readonly used: readonly Obstacle[];
   readonly hostNetwork: boolean;
   readonly options: JobOptions;
   /** The job does not wait for a free CPU: it has `--now`, or a user waits at its terminal. */

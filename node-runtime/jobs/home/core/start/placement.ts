@@ -161,23 +161,23 @@ function ignoresLimits({ unenforced = [] }: Candidate, { limits = [] }: Need): b
 
 /**
  * The reasons why a job cannot migrate. Every reason except the lock also makes it start at home.
- * @param used the mounts that the job uses and that are not served
+ * @param used what the job uses that only home has
  */
 export function pinnedObstacles(
   spec: Pick<JobSpec, 'user' | 'network'>,
   nomig: boolean,
-  used: readonly UnfollowedMount[],
+  used: readonly Obstacle[],
 ): Obstacle[] {
   return [
     ...(spec.user.uid === 0 ? [obstacle('root')] : []),
     ...(spec.network === 'host' ? [obstacle('host-network')] : []),
     ...(nomig ? [obstacle('locked')] : []),
-    ...used.map(usesObstacle),
+    ...used,
   ];
 }
 
-export function usesObstacle({ path, reason }: UnfollowedMount): Obstacle {
-  return obstacle('needs-home', { path, cause: reason });
+export function usesObstacle({ path, reason, isOptional }: UnfollowedMount): Obstacle {
+  return isOptional ? obstacle('unlisted-mount', { path }) : obstacle('needs-home', { path, cause: reason });
 }
 
 /** Whether the job can never leave home, even if it is unlocked later. */

@@ -28,7 +28,7 @@ test('plumpos run is promised only if it removes every obstacle', (t) => {
   );
   t.is(adviceFor([inotify, obstacle('set-user-id')]), undefined);
   t.regex(adviceFor([inotify, obstacle('named-memory', { name: '/dev/shm/a' })]), /^[^;]* if only its own [^;]*$/);
-  t.is(adviceFor([obstacle('outer-job'), obstacle('traced', { program: 'gdb' })]), 'detach the debugger');
+  t.is(adviceFor([obstacle('set-user-id'), obstacle('traced', { program: 'gdb' })]), 'detach the debugger');
   t.is(adviceFor([]), undefined);
 });
 

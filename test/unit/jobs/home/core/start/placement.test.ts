@@ -7,6 +7,7 @@ import {
   type Candidate,
   pinnedObstacles,
   staysHome,
+  usesObstacle,
 } from '#runtime/jobs/home/core/start/placement.ts';
 import { jobSpec } from '../../../../../helpers/jobs/job-spec.ts';
 
@@ -53,7 +54,7 @@ test('the reasons that pin a job are determined at its start', (t) => {
   t.deepEqual(pinnedTexts(spec, false, []), []);
   t.deepEqual(pinnedTexts(spec, true, []), ['locked (--nomig, plumpos lock)']);
   t.deepEqual(pinnedTexts({ ...spec, network: 'host' }, false, []), ['--net host: it uses the network of home itself']);
-  const drive = { path: '/home/alice/drive', reason: 'it is not listed' };
+  const drive = usesObstacle({ path: '/home/alice/drive', reason: 'it is not listed' });
   t.deepEqual(pinnedTexts(spec, false, [drive]), ['it uses /home/alice/drive: it is not listed']);
   t.deepEqual(pinnedTexts({ ...spec, user: { uid: 0, gid: 0, groups: [] } }, false, []), [
     "root's programs stay at home",
