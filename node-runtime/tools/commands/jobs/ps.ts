@@ -62,7 +62,7 @@ export function jobsText(jobs: readonly (JobView | ProcessView)[], { use = false
     job.state,
     ...(use ? [String(('cpuPercent' in job ? job.cpuPercent : undefined) ?? '-')] : []),
     cpuText(job.cpuMs),
-    bytesText(job.memoryBytes),
+    memoryText(job),
     startText(job.started),
     String(job.moves),
     commandText(job.argv.join(' ')),
@@ -103,13 +103,18 @@ function linesOf({ reasons, members }: WhyView, notAutomatic: string | undefined
   return [first, ...manual, ...members.flatMap((member) => member.reasons)];
 }
 
+/** Every process has some memory, so zero means that it has not been measured yet. */
+function memoryText({ memoryBytes }: { readonly memoryBytes: number }): string {
+  return memoryBytes === 0 ? '-' : bytesText(memoryBytes);
+}
+
 function guestsText(guests: readonly HostedView[]): string {
   const rows = guests.map((guest) => [
     guest.home,
     String(guest.uid),
     guest.state,
     cpuText(guest.cpuMs),
-    bytesText(guest.memoryBytes),
+    memoryText(guest),
     commandText(guest.command),
   ]);
   return tableText([['HOME', 'USER', 'STATE', 'CPU', 'MEMORY', 'COMMAND'], ...rows]);

@@ -28,8 +28,9 @@ export function megabytesText(megabytes: number): string {
   return `${value < 10 && value > 0 ? value.toFixed(1) : Math.round(value)} ${unit}`;
 }
 
+/** The memory of a job is zero until it has been measured. */
 export function sizeText(bytes: number): string {
-  return megabytesText(bytes / 2 ** 20);
+  return bytes === 0 ? '–' : megabytesText(bytes / 2 ** 20);
 }
 
 /** Returns a text such as `85 ms` or `1.2 s`. */
