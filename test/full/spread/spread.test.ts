@@ -46,12 +46,7 @@ test.serial('six jobs spread by themselves, most to the fastest member, and a no
   await ctl('n2', 'setspeed', '1000');
   t.true(isSpread(counts), describeCounts(counts, ...all));
   t.true((await jobsOf(lab)).every(({ moves }) => moves <= 2));
-  // A job counts for its target before the event of its migration is published.
-  const moved = await lab.until(
-    () => movesAfter(lab, seq),
-    (moves) => moves.length > 0,
-  );
-  t.deepEqual([...new Set(moved.map(({ fields }) => fields['why']))], ['load']);
+  t.deepEqual([...new Set((await movesAfter(lab, seq)).map(({ fields }) => fields['why']))], ['load']);
 
   // The simulator's tests bound how soon a new member gets work; an emulator is too uneven for that.
   await lab.ok('add');

@@ -105,6 +105,7 @@ export class Home implements Disposable {
       this.checkpoints,
       this.#outgrowth,
       parts.limitNotices,
+      this.#mover.locks,
       { ended: (_job, { next }) => next && this.#launchInBackground(next) },
     );
   }
@@ -222,7 +223,7 @@ export class Home implements Disposable {
   }
 
   view(job: Job): JobView {
-    return viewOf(job, this.#parts.self, this.#parts.liveness, this.#parts.reports);
+    return this.#mover.listed(job, viewOf(job, this.#parts.self, this.#parts.liveness, this.#parts.reports));
   }
 
   move(job: Job, to: Destination | 'home'): Promise<MoveReport> {

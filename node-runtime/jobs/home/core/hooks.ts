@@ -32,6 +32,8 @@ export interface JobHook {
   restored?(job: Job): void;
   /** The job has entered `running`. */
   running?(job: Job): void;
+  /** One of the job's queued signals has been delivered or refused. */
+  signalDelivered?(job: Job): void;
   /** The job's host has reported on it. */
   reported?(job: Job, view: GuestView): void;
   /** The job's host is lost. Returns how the job goes on, if it can. */

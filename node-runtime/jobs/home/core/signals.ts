@@ -7,7 +7,9 @@ import { isInTransit, isSettled, originOf } from '../../job/core/job-state.ts';
 import type { JobHook } from './hooks.ts';
 import { LOST_MS } from './views.ts';
 
-type Deps = Uses<'self' | 'clock' | 'stop' | 'host' | 'newToken' | 'table' | 'ending' | 'liveness' | 'networks'>;
+type Deps = Uses<
+  'self' | 'clock' | 'stop' | 'host' | 'newToken' | 'table' | 'ending' | 'liveness' | 'networks' | 'hooks'
+>;
 
 const SIGKILL = 9;
 const RETRY_DELAY_MS = 1000;
@@ -87,6 +89,7 @@ export class Signals implements JobHook {
     }
     sender?.resolve();
     job.signals = job.signals.filter((held) => held.token !== token);
+    for (const hook of this.#home.hooks) hook.signalDelivered?.(job);
     await table.update(job);
   }
 

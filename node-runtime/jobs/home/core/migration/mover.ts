@@ -1,9 +1,7 @@
 // Admits migrations: checks that a job can move, chooses its target and limits the concurrent migrations per member.
-import { sleep } from '../../../../common/base/clock.ts';
 import { messageOf, PlumpError } from '../../../../common/base/errors.ts';
-import { pollUntil } from '../../../../common/base/poll-until.ts';
 import { isUrgentReason, type OffloadRequest } from '../../../../common/model/job/guest.ts';
-import type { MoveProgress, MoveReport, WhyView } from '../../../../common/model/job/job.ts';
+import type { JobView, MoveProgress, MoveReport, WhyView } from '../../../../common/model/job/job.ts';
 import { obstacle, type Obstacle } from '../../../../common/model/obstacles/obstacle.ts';
 import { noTarget, obstaclesOf, Refusal, whyView } from '../../../../common/model/obstacles/refusal.ts';
 import type { Uses } from '../home-parts.ts';
@@ -16,7 +14,8 @@ import { needOfMove } from './move-need.ts';
 import { currentCopyIn } from '../hosts/host-reports.ts';
 import { type MoveDeps, moveJob } from './move.ts';
 import { Steps } from '../transfer/steps.ts';
-import { hasEnded, isInTransit, isStarting } from '../../../job/core/job-state.ts';
+import { hasEnded, isStarting } from '../../../job/core/job-state.ts';
+import { JobLocks } from './job-lock.ts';
 
 type Deps = MoveDeps & Uses<'random' | 'places' | 'settings'>;
 
@@ -24,9 +23,6 @@ type Deps = MoveDeps & Uses<'random' | 'places' | 'settings'>;
 const MAX_WAITING = 256;
 /** The maximum number of targets that are tried for `best`. */
 const MAX_TRIES = 3;
-const POLL_INTERVAL_MS = 100;
-/** How long a request waits for its job's start, which can last for days if the host is silent. */
-const START_TIMEOUT_MS = 30_000;
 /** How long a job is assumed to stay unmovable after a dump has shown that. Checking again costs a whole dump. */
 const PIN_MS = 600_000;
 /** The suffix of the `job.moved` event for each of the balancer's reasons. */
@@ -46,20 +42,13 @@ export type Destination = 'best' | { readonly member: string; readonly given?: A
 export class Mover {
   readonly #home: Deps;
   readonly #slots = new Map<string, FairSemaphore>();
-  readonly #inProgress = new Set<string>();
-  /** Jobs that a user has asked to migrate. Nothing else starts to move them until that request is answered. */
-  readonly #requested = new Set<string>();
-  /** The steps of each job's current or last migration. */
-  readonly #steps = new WeakMap<Job, Steps>();
-  /** Jobs whose host is waiting to be rid of them. */
-  readonly #urgent = new WeakSet<Job>();
-  /** Jobs that a migration attempt has shown to be unmovable, with the reason and its expiry time. */
-  readonly #pins = new WeakMap<Job, { readonly found: Obstacle; readonly untilMs: number }>();
+  readonly locks: JobLocks;
   /** The reports of the latest migrations, oldest first. */
   readonly reports: MoveReport[] = [];
 
   constructor(home: Deps) {
     this.#home = home;
+    this.locks = new JobLocks(home);
   }
 
   /**
@@ -68,8 +57,9 @@ export class Mover {
    */
   async move(job: Job, to: Destination): Promise<MoveReport> {
     checkRunning(job);
-    if (this.#isTaken(job)) throw alreadyMoving(job);
-    return await this.#moveNow(job, to);
+    const lock = this.locks.of(job);
+    if (!lock.isFreeFor(job, 'other')) throw alreadyMoving(job);
+    return await lock.hold(job, 'other', () => this.#moveNow(job, to));
   }
 
   /**
@@ -78,62 +68,49 @@ export class Mover {
    * @throws PlumpError as {@link move} does, but PLUMP_BUSY only for a start that hangs or during another request
    */
   async moveOnRequest(job: Job, to: Destination): Promise<MoveReport> {
-    if (isStarting(job)) await this.#untilStarted(job);
+    const lock = this.locks.of(job);
+    await lock.untilStarted(job);
     checkRunning(job);
-    if (this.#requested.has(job.id)) throw alreadyMoving(job);
-    this.#requested.add(job.id);
-    try {
-      const lastReport = () => this.reports.findLast(({ id }) => id === job.id);
-      const before = lastReport();
-      while (!hasEnded(job) && this.#isMigrating(job)) await sleep(this.#home.clock, POLL_INTERVAL_MS, this.#home.stop);
+    if (lock.isRequested) throw alreadyMoving(job);
+    const lastReport = () => this.reports.findLast(({ id }) => id === job.id);
+    const before = lastReport();
+    return await lock.hold(job, 'request', async () => {
       checkRunning(job);
       const report = lastReport();
       if (report !== undefined && report !== before && (to === 'best' || to.member === job.host)) return report;
       return await this.#moveNow(job, to);
-    } finally {
-      this.#requested.delete(job.id);
-    }
+    });
   }
 
   async #moveNow(job: Job, to: Destination): Promise<MoveReport> {
-    this.#inProgress.add(job.id);
-    try {
-      const targets = await this.#targets(job, to);
-      if (to === 'best' || to.given === undefined) return await this.#tryTargets(job, targets);
-      // The balancer's reservation expires within seconds, so it cannot wait for other migrations.
-      if (
-        to.given.reservationId !== undefined &&
-        this.#slotsFor(job.host, to.member).some((semaphore) => semaphore.isFull())
-      )
-        throw new PlumpError('PLUMP_BUSY', 'too many migrations are in progress');
-      return await this.#tryTargets(job, targets, to.given);
-    } finally {
-      this.#inProgress.delete(job.id);
-    }
+    const targets = await this.#targets(job, to);
+    if (to === 'best' || to.given === undefined) return await this.#tryTargets(job, targets);
+    // The balancer's reservation expires within seconds, so it cannot wait for other migrations.
+    if (
+      to.given.reservationId !== undefined &&
+      this.#slotsFor(job.host, to.member).some((semaphore) => semaphore.isFull())
+    )
+      throw new PlumpError('PLUMP_BUSY', 'too many migrations are in progress');
+    return await this.#tryTargets(job, targets, to.given);
   }
 
   /**
    * Like {@link move}, but first waits for a start or migration that is in progress. `where` is called after that, and
    * returns undefined if the job should stay where it then is.
    */
-  async moveAfter(job: Job, where: () => Destination | undefined): Promise<void> {
-    const { clock, stop } = this.#home;
-    while (!hasEnded(job) && (isStarting(job) || this.#isTaken(job))) await sleep(clock, POLL_INTERVAL_MS, stop);
-    const to = !hasEnded(job) ? where() : undefined;
-    if (to !== undefined) await this.move(job, to);
+  moveAfter(job: Job, where: () => Destination | undefined): Promise<void> {
+    return this.locks.of(job).hold(job, 'other', async () => {
+      const to = hasEnded(job) ? undefined : where();
+      if (to !== undefined) await this.#moveNow(job, to);
+    });
   }
 
   /** Runs `work` after any migration of the job that is in progress, and lets none begin until it has finished. */
   async withoutMoves<T>(job: Job, work: (isUrgent: () => boolean) => Promise<T>): Promise<T> {
-    if (isStarting(job)) await this.#untilStarted(job);
-    while (!hasEnded(job) && this.#isTaken(job)) await sleep(this.#home.clock, POLL_INTERVAL_MS, this.#home.stop);
+    const lock = this.locks.of(job);
+    await lock.untilStarted(job);
     checkRunning(job);
-    this.#inProgress.add(job.id);
-    try {
-      return await work(() => this.#urgent.has(job));
-    } finally {
-      this.#inProgress.delete(job.id);
-    }
+    return await lock.hold(job, 'other', () => (checkRunning(job), work(() => lock.isUrgent)));
   }
 
   /** Takes a job off a host that expels it or shuts down: to the best member, or else home. */
@@ -144,17 +121,22 @@ export class Mover {
 
   /** Cuts short any pre-copy of the job while `work` runs. */
   async urgently(job: Job, work: () => Promise<void>): Promise<void> {
-    this.#urgent.add(job);
-    try {
-      await work();
-    } finally {
-      this.#urgent.delete(job);
-    }
+    const lock = this.locks.of(job);
+    lock.isUrgent = true;
+    await work().finally(() => (lock.isUrgent = false));
+  }
+
+  /** Lists a job on its source until the event of its migration has been published. */
+  listed(job: Job, view: JobView): JobView {
+    const from = this.locks.migrationOf(job)?.from ?? job.host;
+    if (from === job.host || view.state === 'lost' || view.state === 'ended') return view;
+    const { self, liveness } = this.#home;
+    return { ...view, state: 'moving', host: liveness.name(from), atHome: from === self, moves: view.moves - 1 };
   }
 
   /** Returns how far the job's migration has come. It has no step while none is under way. */
   async progress(job: Job): Promise<MoveProgress> {
-    const steps = this.#steps.get(job);
+    const steps = this.locks.migrationOf(job)?.steps;
     const move = moveOf(job);
     if (steps === undefined || move === undefined) return {};
     const { current: step, done } = steps;
@@ -162,25 +144,6 @@ export class Mover {
     const to = this.#home.liveness.name(move.to);
     const views = step === 'precopy' || step === 'dump' ? await this.#home.host(job.host).list() : [];
     return { to, step, ...(step === 'precopy' && { round }), ...currentCopyIn(views, job)?.transfer };
-  }
-
-  /** The program runs before its host's answer reaches home, so a user may already have seen its files. */
-  async #untilStarted(job: Job): Promise<void> {
-    const { clock, stop: signal } = this.#home;
-    await pollUntil(() => !isStarting(job), {
-      clock,
-      signal,
-      intervalMs: POLL_INTERVAL_MS,
-      timeoutMs: START_TIMEOUT_MS,
-    });
-  }
-
-  #isTaken(job: Job): boolean {
-    return this.#isMigrating(job) || this.#requested.has(job.id);
-  }
-
-  #isMigrating(job: Job): boolean {
-    return this.#inProgress.has(job.id) || isInTransit(job);
   }
 
   /** The reasons why the job cannot migrate to any member. The list is empty if it can. */
@@ -192,7 +155,7 @@ export class Mover {
   }
 
   temporaryPin(job: Job): Obstacle | undefined {
-    const pin = this.#pins.get(job);
+    const { pin } = this.locks.of(job);
     return pin !== undefined && pin.untilMs > this.#home.clock.now() ? pin.found : undefined;
   }
 
@@ -226,7 +189,8 @@ export class Mover {
     const reasons = await this.#cantmove(job, all);
     if (reasons.length > 0) throw new Refusal(reasons);
     // A job that is rescued or evicted may go to a member with fewer CPUs than it reserves.
-    const cores = this.#requested.has(job.id) && !this.#urgent.has(job) ? job.spec.cores : undefined;
+    const { isRequested, isUrgent } = this.locks.of(job);
+    const cores = isRequested && !isUrgent ? job.spec.cores : undefined;
     if (to === 'best') {
       const allowed = all.filter(({ overlay }) => overlay !== job.host && mayBeOn(this.#home, job, overlay));
       const others = allowed.filter((candidate) => barOn(candidate, job.batchBars) === undefined);
@@ -254,7 +218,7 @@ export class Mover {
       } catch (error) {
         errors.push(error);
         const found = obstaclesOf(error).find(({ kind }) => kind === 'unmounted-disk');
-        if (found !== undefined) this.#pins.set(job, { found, untilMs: this.#home.clock.now() + PIN_MS });
+        if (found !== undefined) this.locks.of(job).pin = { found, untilMs: this.#home.clock.now() + PIN_MS };
         if (hasEnded(job) || job.host === target.overlay || this.temporaryPin(job) !== undefined) break;
       }
     }
@@ -268,17 +232,18 @@ export class Mover {
   async #moveWithSlots(job: Job, to: string, given?: Automatic): Promise<MoveReport> {
     const semaphores = this.#slotsFor(job.host, to);
     const entered: FairSemaphore[] = [];
+    const lock = this.locks.of(job);
     try {
       for (const semaphore of semaphores) {
         await semaphore.enter(this.#home.stop, () => {});
         entered.push(semaphore);
       }
       // Wait for pending signals to be delivered, so that none reaches both copies.
-      while (!hasEnded(job) && job.signals.length > 0) await sleep(this.#home.clock, POLL_INTERVAL_MS, this.#home.stop);
+      await lock.untilSignalled(job);
       checkRunning(job);
       const steps = new Steps(this.#home.clock);
-      this.#steps.set(job, steps);
-      const isUrgent = () => this.#urgent.has(job) || (given !== undefined && isUrgentReason(given.why));
+      lock.migration = { steps, from: job.host };
+      const isUrgent = () => lock.isUrgent || (given !== undefined && isUrgentReason(given.why));
       const report = await moveJob(this.#home, job, to, { steps, reservationId: given?.reservationId, isUrgent });
       this.reports.push(report);
       if (this.reports.length > MAX_WAITING) this.reports.shift();
@@ -287,6 +252,7 @@ export class Mover {
       this.#home.event('job.moved', `${text}${why ?? ''}`, { ...report, ...(given ? { why: given.why } : {}) });
       return report;
     } finally {
+      lock.migration = undefined;
       for (const semaphore of entered) semaphore.leave();
     }
   }
