@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs';
 import { request } from 'node:http';
 import { connect } from 'node:net';
 import { ERROR_CODES, type ErrorCode, PlumpError } from '../../common/base/errors.ts';
-import { C_CONSTANTS } from '../../common/model/c-constants.ts';
 import type { ClusterEvent } from '../../common/model/event.ts';
 import type { HistoryView } from '../../common/model/history.ts';
 import {
@@ -26,15 +25,16 @@ import { type CheckpointsClient, checkpointsClient } from './checkpoints-client.
 import { decodeEvents, decodeNodes, decodeStatus, responseList } from './decode.ts';
 import { readEventStream } from './event-stream.ts';
 import { historyClient } from './history-client.ts';
-import { type JobsClient, jobsClient } from './jobs-client.ts';
+import { type JobsClient, jobsClient, type SendRequest } from './jobs-client.ts';
 import { noAgent } from './no-agent.ts';
 import { decodeHardwareResult, type HardwareResult } from '../../common/model/member/hardware.ts';
+import { isInsideJob, retryWhileAgentStarts } from './agent-restarts.ts';
 
 const REQUEST_TIMEOUT_MS = 30_000;
 /** The agent asks a limited number of nodes at once. */
 const HARDWARE_TIMEOUT_MS = 600_000;
-/** A restarting agent is expected back within this time. */
-export const AGENT_AWAY_MS = 60_000;
+/** Like every GET, these requests do no harm if they are carried out twice. */
+const REPEATABLE = /^\/v1\/(jobs\/(wait|why|progress)|outer|submissions\/\w+|ctl)$/;
 
 /** The API of this machine's agent. */
 export interface AgentClient {
@@ -79,10 +79,12 @@ export interface AgentClient {
 /**
  * Creates a client on the agent's Unix socket. Every call throws PlumpError PLUMP_NO_AGENT if no agent answers.
  * @param signal cancels the wait for a response, but not the requested operation.
+ * @param waits whether calls wait for an agent that is starting
  */
-export function agentClient(signal?: AbortSignal): AgentClient {
-  const get = (path: string) => call('GET', path, { signal });
-  const post = (path: string, body: unknown, ms?: number) => call('POST', path, { body, ms, signal });
+export function agentClient(signal?: AbortSignal, { waits = true } = {}): AgentClient {
+  const send: SendRequest = (method, path, body, ms) => (waits ? call : callOnce)(method, path, { body, ms, signal });
+  const get = (path: string, ms?: number) => send('GET', path, undefined, ms);
+  const post = (path: string, body: unknown, ms?: number) => send('POST', path, body, ms);
   const directories = (path: string) => async (change?: MountsChange) =>
     decodeDirectories(await (change ? post(path, change) : get(path)), 'mounts');
   const wakeTargets = responseList(decodeWakeTarget, 'nodes');
@@ -90,7 +92,10 @@ export function agentClient(signal?: AbortSignal): AgentClient {
     status: async () => decodeStatus(await get('/v1/status')),
     nodes: async (ask) => decodeNodes(await get(ask === undefined ? '/v1/nodes' : `/v1/nodes?ask=${ask}`)),
     events: async (after = 0) => decodeEvents(await get(`/v1/events?after=${after}`)),
-    follow: (after, until) => readEventStream(PATHS.agentSocket, after, until),
+    async *follow(after, until) {
+      if (waits) await untilAgentAnswers(until).catch(() => {});
+      yield* readEventStream(PATHS.agentSocket, after, until);
+    },
     tune: async () => decodeSpeedView(await post('/v1/speed/tune', {}), 'the speed'),
     leave: async () => void (await post('/v1/leave', {}, LEAVE_TIMES.asked)),
     join: async (code) => void (await post('/v1/join', code === undefined ? {} : { code })),
@@ -108,10 +113,7 @@ export function agentClient(signal?: AbortSignal): AgentClient {
     },
     async hardware({ on, withReport }) {
       const query = new URLSearchParams({ ...(on !== undefined && { on }), ...(withReport && { report: '' }) });
-      const results = await call('GET', `/v1/members/hardware?${query.toString()}`, {
-        ms: HARDWARE_TIMEOUT_MS,
-        signal,
-      });
+      const results = await get(`/v1/members/hardware?${query.toString()}`, HARDWARE_TIMEOUT_MS);
       return responseList(decodeHardwareResult, 'results')(results);
     },
     power: {
@@ -127,15 +129,15 @@ export function agentClient(signal?: AbortSignal): AgentClient {
     metrics: async () => String(await get('/metrics')),
     takeNumbers: async (count) => decodeNumbers(await post('/v1/submissions/numbers', { count }), 'the numbers'),
     startSupervisor: async () => void (await post('/v1/submissions/start', {})),
-    checkpoints: checkpointsClient((method, path, body, ms) => call(method, path, { body, ms, signal })),
-    history: historyClient((method, path, body) => call(method, path, { body, signal })),
-    jobs: jobsClient((method, path, body, ms) => call(method, path, { body, ms, signal })),
+    checkpoints: checkpointsClient(send),
+    history: historyClient(send),
+    jobs: jobsClient(send),
   };
 }
 
-/** Whether this process belongs to a job. */
-export function isInsideJob(): boolean {
-  return existsSync(C_CONSTANTS.SHIM_INSIDE);
+/** Waits for an agent that is starting. @throws PlumpError PLUMP_NO_AGENT if none does */
+export async function untilAgentAnswers(signal: AbortSignal): Promise<void> {
+  await call('GET', '/healthz', { signal });
 }
 
 /** Lets the job that this process is in start inner jobs. @throws PlumpError with the reason why it may not */
@@ -159,10 +161,10 @@ function usualSocket(): string {
   return isInsideJob() && !existsSync(PATHS.run) ? PATHS.innerSocket : PATHS.agentSocket;
 }
 
-/** Whether an agent answers on this machine. */
+/** Whether an agent answers on this machine right now. */
 export async function agentAnswers(): Promise<boolean> {
   try {
-    await call('GET', '/healthz');
+    await callOnce('GET', '/healthz');
     return true;
   } catch (error) {
     if (error instanceof PlumpError && error.code === 'PLUMP_NO_AGENT') return false;
@@ -178,6 +180,11 @@ interface Call {
 }
 
 function call(method: string, path: string, details: Call = {}): Promise<unknown> {
+  const isRepeatable = method === 'GET' || REPEATABLE.test(path);
+  return retryWhileAgentStarts(() => callOnce(method, path, details), isRepeatable, details.signal);
+}
+
+function callOnce(method: string, path: string, details: Call = {}): Promise<unknown> {
   const { socket = usualSocket(), body, ms = REQUEST_TIMEOUT_MS, signal } = details;
   return new Promise((resolve, reject) => {
     const failed = (error: unknown) =>

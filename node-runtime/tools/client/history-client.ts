@@ -52,7 +52,7 @@ const RECORDS: { readonly [T in keyof HistoryRecords]: Decoder<HistoryRecords[T]
 };
 
 export function historyClient(
-  request: (method: string, path: string, body?: unknown) => Promise<unknown>,
+  request: (method: 'GET' | 'POST', path: string, body?: unknown) => Promise<unknown>,
 ): HistoryView {
   const get = (table: string, query: RecordQuery) => {
     const parameters = new URLSearchParams(

@@ -57,7 +57,7 @@ async function printHardware(io: Io): Promise<number> {
     throw new PlumpError('PLUMP_REFUSED', 'only root on a node has this', {
       hint: 'sudo plumpos status --hardware NODE',
     });
-  const status = await agentClient()
+  const status = await agentClient(undefined, { waits: false })
     .status()
     .catch(() => undefined);
   const criu = status?.migration === undefined ? 'unknown: the agent does not answer' : migrationText(status.migration);

@@ -53,6 +53,8 @@ export interface HeadService {
   /** Writes the units. Returns the directories that enabling them creates, which the caller removes later. */
   install(options: { readonly keepsEdits: boolean }, say: (line: string) => void): Promise<string[]>;
   state(): Promise<ServiceState>;
+  /** Whether the agent runs, or is about to be started or restarted. Any user may ask. */
+  isComing(): Promise<boolean>;
   isInstalled(): boolean;
   isMasked(): boolean;
   enable(): Promise<void>;
@@ -146,6 +148,13 @@ const SYSTEMD: HeadService = {
     const isStarted = active === 'failed' ? await hasCrashed() : !['inactive', 'deactivating'].includes(active);
     return { isEnabled, isStarted };
   },
+  async isComing() {
+    if (!SYSTEMD.isInstalled()) return false;
+    const shown = await systemctl('show', '-p', 'ActiveState', '-p', 'Job', 'plumpos.service').catch(() => '');
+    // An agent that stops removes its socket, and one that restarts leaves it.
+    if (shown.includes('=deactivating')) return existsSync(PATHS.agentSocket);
+    return /^ActiveState=(active|activating)$|^Job=\d/m.test(shown);
+  },
   isInstalled: () => existsSync(unit('plumpos.service')),
   isMasked: () => Object.keys(UNIT_FILES).some((name) => isMasked(unit(name))),
   enable: async () => void (await systemctl('enable', '--quiet', 'plumpos.service')),
@@ -185,6 +194,7 @@ function daemon(): HeadService {
     kind: 'daemon',
     install: async () => [],
     state: async () => ({ isEnabled: true, isStarted: agent.isActive() }),
+    isComing: async () => agent.isActive(),
     isInstalled: () => true,
     isMasked: () => false,
     enable: async () => {},

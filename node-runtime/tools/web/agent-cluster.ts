@@ -12,7 +12,7 @@ import type { Refusals } from './wire.ts';
 export function agentCluster(io: Pick<Io, 'env' | 'cwd' | 'signal'>, uid: number): WebCluster {
   const state = io.env['XDG_STATE_HOME'] || path.join(io.env['HOME'] || os.homedir(), '.local/state');
   return {
-    ...agentClient(io.signal),
+    ...agentClient(io.signal, { waits: false }),
     user: uid === 0 ? 'root' : io.env['USER'] || `uid ${uid}`,
     isDemo: false,
     refusals: refusalsFor(uid),

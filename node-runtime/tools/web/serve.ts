@@ -8,6 +8,7 @@ import { tlsFrom, tokenFrom } from './credentials.ts';
 import { pageFiles } from './page-files.ts';
 import { startWebServer } from './server.ts';
 import type { WebCluster } from './web-cluster.ts';
+import { untilAgentAnswers } from '../client/agent-client.ts';
 
 /** The options of `plumpos web`. Paths are absolute. */
 export interface ServeRequest {
@@ -41,11 +42,10 @@ export async function serve(request: ServeRequest, io: Io): Promise<void> {
 }
 
 async function realCluster(io: Io): Promise<WebCluster> {
-  const cluster = agentCluster(io, process.getuid?.() ?? 0);
-  await cluster.events(Number.MAX_SAFE_INTEGER).catch((error: unknown) => {
+  await untilAgentAnswers(io.signal).catch((error: unknown) => {
     if (!(error instanceof PlumpError) || error.code !== 'PLUMP_NO_AGENT') throw error;
     const hint = `${error.hint}; 'plumpos web --demo' shows a simulated cluster`;
     throw new PlumpError(error.code, error.message, { hint, cause: error });
   });
-  return cluster;
+  return agentCluster(io, process.getuid?.() ?? 0);
 }

@@ -6,7 +6,8 @@ import { messageOf, PlumpError } from '../../../common/base/errors.ts';
 import { PATHS } from '../../../common/model/paths.ts';
 import { BUSY_MARKER } from '../../../common/model/job/submission.ts';
 import { fullDiskAmong } from './full-disk.ts';
-import { agentClient, isInsideJob } from '../agent-client.ts';
+import { agentClient } from '../agent-client.ts';
+import { isInsideJob } from '../agent-restarts.ts';
 
 const FILE_NAME = 'store.db';
 const LOCK_TIMEOUT_MS = 60_000;

@@ -1,8 +1,8 @@
 // Where the jobs of a batch run: on the cluster, or as processes of the job that contains the batch.
 import os from 'node:os';
 import { PlumpError } from '../../../common/base/errors.ts';
-import { agentClient, isInsideJob, makeOuter } from '../../client/agent-client.ts';
-import { retryWhileAgentRestarts } from '../../client/agent-restarts.ts';
+import { agentClient, makeOuter } from '../../client/agent-client.ts';
+import { isInsideJob } from '../../client/agent-restarts.ts';
 import type { JobsClient } from '../../client/jobs-client.ts';
 import { findNode } from '../../../common/model/member/find-node.ts';
 import type { JobView } from '../../../common/model/job/job.ts';
@@ -41,7 +41,7 @@ interface Needs {
  * @param onLocal gets the reason for that
  */
 export async function findPlace(needs: Needs, onLocal?: (reason: string) => void): Promise<Place> {
-  const blocker = isInsideJob() ? await retryWhileAgentRestarts(makeOuter).then(() => undefined, reasonOf) : undefined;
+  const blocker = isInsideJob() ? await makeOuter().then(() => undefined, reasonOf) : undefined;
   if (blocker === undefined) return await clusterPlace(needs);
   onLocal?.(blocker);
   return LOCAL_PROCESSES;

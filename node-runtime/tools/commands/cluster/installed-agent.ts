@@ -35,7 +35,7 @@ export function installedAgent(
     address,
     async warnOfOldNodes(say) {
       const warning = oldNodesWarning(
-        await agentClient()
+        await agentClient(undefined, { waits: false })
           .nodes()
           .catch(() => []),
       );
@@ -75,7 +75,7 @@ async function checkIdle(action: string, retry: string): Promise<void> {
 
 async function address(): Promise<string | undefined> {
   try {
-    return (await agentClient().status()).overlay;
+    return (await agentClient(undefined, { waits: false }).status()).overlay;
   } catch (error) {
     if (hasCode(error, 'PLUMP_NO_AGENT')) return undefined;
     throw error;
@@ -83,7 +83,7 @@ async function address(): Promise<string | undefined> {
 }
 
 async function listFromAgent(): Promise<string[]> {
-  const { jobs } = agentClient();
+  const { jobs } = agentClient(undefined, { waits: false });
   const [own, guests] = [await jobs.list(), await jobs.guests()];
   return [
     ...own.map(({ pid, state, host, argv }) => {

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { EXIT, PlumpError } from '../../../common/base/errors.ts';
 import { readLine } from '../../../common/base/read-line.ts';
 import { defineVerb, type Io } from '../../../common/cli/verb.ts';
-import { agentAnswers, agentClient } from '../../client/agent-client.ts';
+import { agentClient } from '../../client/agent-client.ts';
 import { decodeJoinCode, encodeJoinCode, SECRET_BYTES } from '../../../common/model/join-code.ts';
 import { migrationText } from '../../../common/display/migration-text.ts';
 import { lanPorts } from '../../../common/model/net/ports.ts';
@@ -121,10 +121,6 @@ function findSecret(key: string | undefined, code: string | undefined, io: Io): 
 
 /** Brings back a node that left its cluster, or moves it to another one. */
 async function rejoinNode(secret: Uint8Array | undefined, io: Io): Promise<void> {
-  if (!(await agentAnswers()))
-    throw new PlumpError('PLUMP_NO_AGENT', 'the agent of this node does not answer', {
-      hint: 'it restarts automatically',
-    });
   const agent = agentClient();
   io.err(`${(await agent.status()).name} joins`);
   await agent.join(secret && encodeJoinCode(secret));

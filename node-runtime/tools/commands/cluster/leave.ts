@@ -1,8 +1,7 @@
 // `plumpos leave` leaves the cluster, which the other members learn at once. On a head it also undoes the join.
 import { EXIT, PlumpError } from '../../../common/base/errors.ts';
 import { defineVerb } from '../../../common/cli/verb.ts';
-import { agentAnswers, agentClient } from '../../client/agent-client.ts';
-import { noAgent } from '../../client/no-agent.ts';
+import { agentClient } from '../../client/agent-client.ts';
 import type { Status } from '../../../common/model/member/status.ts';
 
 export const leaveVerb = defineVerb({
@@ -25,7 +24,6 @@ until 'plumpos join' or a reboot. A head loses its key, history and checkpoints,
       say('head', 'left: everything the join put on this machine is gone');
       return EXIT.done;
     }
-    if (!(await agentAnswers())) throw noAgent(undefined);
     await agentClient().leave();
     say('node', 'left the cluster');
     return EXIT.done;

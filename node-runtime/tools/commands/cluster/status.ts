@@ -27,11 +27,8 @@ while the agent is down, too.`,
     report: { type: 'string', value: 'FILE', noEnvironment: true, help: 'write a bug report to this file instead' },
   },
   run: async ({ values, io, program }) => {
-    if (values.hardware !== undefined && values.report !== undefined)
-      throw new PlumpError(
-        'PLUMP_USAGE',
-        '--hardware cannot be used with --report, which has the hardware of all nodes',
-      );
+    if (values.hardware !== undefined && (values.report !== undefined || values.hardware.includes(',')))
+      throw new PlumpError('PLUMP_USAGE', '--hardware shows one node; --report alone has the hardware of all');
     if (values.hardware !== undefined) {
       const [node] = await agentClient(io.signal).hardware({ on: values.hardware, withReport: true });
       const { name = values.hardware, report, error = 'it does not answer' } = node ?? {};
@@ -44,7 +41,8 @@ while the agent is down, too.`,
     if (values.report !== undefined) {
       const { readAgentLog, writeReport } = await import('../report/write-report.ts');
       const file = path.resolve(io.cwd, values.report);
-      await writeReport(file, { agent: agentClient(io.signal), version: program.version, readLog: readAgentLog }, io);
+      const agent = agentClient(io.signal, { waits: false });
+      await writeReport(file, { agent, version: program.version, readLog: readAgentLog }, io);
       if (values.json) io.out(`${JSON.stringify({ file })}\n`);
       return EXIT.done;
     }

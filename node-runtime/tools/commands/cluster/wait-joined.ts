@@ -49,7 +49,7 @@ function polling(timeoutMs: number, signal: AbortSignal): Polling {
  */
 export async function waitJoined(seconds: number, signal: AbortSignal): Promise<Status> {
   let last: Status | undefined;
-  const agent = agentClient();
+  const agent = agentClient(undefined, { waits: false });
   const statusIfJoined = async () => {
     last = await agent.status().catch((error: unknown) => {
       if (error instanceof PlumpError && error.code === 'PLUMP_NO_AGENT') return undefined;

@@ -2,7 +2,6 @@
 import { EXIT, PlumpError } from '../../../common/base/errors.ts';
 import { defineVerb } from '../../../common/cli/verb.ts';
 import { agentClient } from '../../client/agent-client.ts';
-import { retryWhileAgentRestarts } from '../../client/agent-restarts.ts';
 import { pidOf } from './pid-word.ts';
 
 export const reniceVerb = defineVerb({
@@ -34,7 +33,7 @@ export const waitVerb = defineVerb({
   run: async ({ values, positionals: [pidArg], io }) => {
     const pid = pidOf(pidArg, 'wait');
     for (;;) {
-      const job = await retryWhileAgentRestarts(() => agentClient(io.signal).jobs.wait(pid), io.signal);
+      const job = await agentClient(io.signal).jobs.wait(pid);
       io.signal.throwIfAborted();
       if (job.status === undefined) continue;
       if (job.text !== undefined) io.err(`plumpos: ${job.text}`);

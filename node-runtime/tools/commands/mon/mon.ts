@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { EXIT, PlumpError } from '../../../common/base/errors.ts';
 import { systemClock } from '../../../common/base/clock.ts';
 import { defineVerb, type Io } from '../../../common/cli/verb.ts';
-import { AGENT_AWAY_MS, type AgentClient, agentClient } from '../../client/agent-client.ts';
+import { type AgentClient, agentClient, untilAgentAnswers } from '../../client/agent-client.ts';
 import type { ClusterEvent } from '../../../common/model/event.ts';
 import { BAR_KINDS, type BarKind } from '../../../common/display/load-bars.ts';
 import { isMove, moveLines } from '../../../common/display/moves.ts';
@@ -13,6 +13,8 @@ import { type MonView, monPicture } from './mon-picture.ts';
 
 /** mosmon's options for the layout of node numbers. They are ignored, because the chart shows names. */
 const OLD_LAYOUT = /^(-[wvVa]|\+\d+)$/;
+
+const AGENT_AWAY_MS = 60_000;
 
 export const monVerb = defineVerb({
   name: 'mon',
@@ -37,7 +39,8 @@ own jobs, wherever they run, and of guests that arrive or leave. docs/reference/
   },
   run: async ({ values, io }) => {
     const view: MonView = { kind: kindOf(values), dead: true, totals: values.totals, from: 0 };
-    const agent = agentClient();
+    await untilAgentAnswers(io.signal);
+    const agent = agentClient(undefined, { waits: false });
     const everyMs = (values.every ?? 1) * 1000;
     if (values.json) await stream(agent, io, everyMs);
     else if (io.terminal) {
@@ -72,7 +75,7 @@ async function stream(agent: AgentClient, io: Io, everyMs: number): Promise<void
       answered = clock.now();
       io.out(`${JSON.stringify({ time: new Date().toISOString(), nodes, moves: events.filter(isMove) })}\n`);
     } catch (error) {
-      // Tolerate an agent that is restarting, and retry at the next interval.
+      // The stream also outlasts an upgrade, during which the agent is stopped.
       const isAway = error instanceof PlumpError && error.code === 'PLUMP_NO_AGENT' && existsSync(PATHS.run);
       if (!isAway || clock.now() > answered + AGENT_AWAY_MS) throw error;
     }

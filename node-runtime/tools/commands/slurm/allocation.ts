@@ -2,8 +2,8 @@
 import { EXIT } from '../../../common/base/errors.ts';
 import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 import { PLUMPOS } from '../../../system/linux/process/native-program.ts';
-import { agentClient, isInsideJob } from '../../client/agent-client.ts';
-import { retryWhileAgentRestarts } from '../../client/agent-restarts.ts';
+import { agentClient } from '../../client/agent-client.ts';
+import { isInsideJob } from '../../client/agent-restarts.ts';
 import { checkIsText, type Variables } from '../sweeps/surroundings.ts';
 import { getopt } from './getopt.ts';
 import { homeName } from './home-name.ts';
@@ -34,12 +34,12 @@ async function prepare(args: readonly string[]): Promise<{ command: string[]; en
   const needs = readNeeds(given);
   if (isInsideJob()) await reachStore();
   const agent = agentClient();
-  const members = await retryWhileAgentRestarts(() => agent.nodes());
+  const members = await agent.nodes();
   // `plumpos run` refuses the name of a member that it does not know.
   const unknown = new Set(unknownExclusions(given, members));
   const exclude = expandHostList(given.exclude ?? '').filter((name) => !unknown.has(name));
   const runOptions = runOptionsFor(needs, { ...given, exclude: exclude.join(',') }, members);
-  const { first: id, user } = await retryWhileAgentRestarts(() => agent.takeNumbers(1));
+  const { first: id, user } = await agent.takeNumbers(1);
   const submission = { host: homeName(), cwd: process.cwd(), array: undefined };
   const { [C_CONSTANTS.SLURM_DIRECTORY_VARIABLE]: _outer, ...own } = exportedVariables(process.env as Variables);
   const env = {

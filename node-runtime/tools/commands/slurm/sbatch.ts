@@ -11,7 +11,6 @@ import { awaitsJobs, submitsJobs } from '../../../common/guesses/submitting-scri
 import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 import type { NodeView } from '../../../common/model/member/member.ts';
 import { agentClient } from '../../client/agent-client.ts';
-import { retryWhileAgentRestarts } from '../../client/agent-restarts.ts';
 import { Store } from '../../client/store/store.ts';
 import { checkIsText, ownSurroundings } from '../sweeps/surroundings.ts';
 import { parseArray } from './array-indexes.ts';
@@ -39,7 +38,7 @@ export const sbatch = defineSlurmCommand({
   async run(args, io) {
     const job = await readJob(args, io);
     const directory = await reachStore();
-    const members = await retryWhileAgentRestarts(() => agentClient(io.signal).nodes(), io.signal);
+    const members = await agentClient(io.signal).nodes();
     const runOptions = placementOf(job, members);
     const { options } = job;
     const notice = noticeOf(job, members);
@@ -97,8 +96,7 @@ function placementOf(job: CheckedJob, members: readonly NodeView[]): string[] {
 async function submit(job: CheckedJob, runOptions: readonly string[], directory: string, io: Io): Promise<number> {
   const { script, args, options, needs, array, dependency, files, umask } = job;
   const indexes = array?.indexes ?? [null];
-  const takeNumbers = () => agentClient(io.signal).takeNumbers(indexes.length);
-  const { first: number, user } = await retryWhileAgentRestarts(takeNumbers, io.signal);
+  const { first: number, user } = await agentClient(io.signal).takeNumbers(indexes.length);
   const outer = ownDescription();
   const definition: Definition = {
     name: options['job-name'] || script.name,

@@ -1,7 +1,8 @@
 // scancel: cancels or signals the user's Slurm jobs.
 import os from 'node:os';
 import { EXIT } from '../../../common/base/errors.ts';
-import { isInsideJob, ownJobs } from '../../client/agent-client.ts';
+import { ownJobs } from '../../client/agent-client.ts';
+import { isInsideJob } from '../../client/agent-restarts.ts';
 import { signalNumber } from '../jobs/signal-word.ts';
 import { listOf, usage } from './getopt.ts';
 import { directoriesOf, signalSteps } from './job-directory.ts';

@@ -2,7 +2,8 @@
 import { EXIT } from '../../../common/base/errors.ts';
 import { isLiving, type NodeView } from '../../../common/model/member/member.ts';
 import { maxJobMemoryMB } from '../../../common/model/member/memory-reserve.ts';
-import { agentClient, isInsideJob } from '../../client/agent-client.ts';
+import { agentClient } from '../../client/agent-client.ts';
+import { isInsideJob } from '../../client/agent-restarts.ts';
 import { type Fields, formatLine, letterFormat, lettersOf, nameFormat, namesOf } from './field-format.ts';
 import { listOf, usage } from './getopt.ts';
 import { expandHostList } from './host-list.ts';

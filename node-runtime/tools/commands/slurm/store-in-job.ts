@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { messageOf, PlumpError } from '../../../common/base/errors.ts';
 import { PATHS } from '../../../common/model/paths.ts';
-import { isInsideJob, openStoreInJob } from '../../client/agent-client.ts';
-import { retryWhileAgentRestarts } from '../../client/agent-restarts.ts';
+import { openStoreInJob } from '../../client/agent-client.ts';
+import { isInsideJob } from '../../client/agent-restarts.ts';
 import { ownDirectory, Store } from '../../client/store/store.ts';
 import { homeName } from './home-name.ts';
 
@@ -14,7 +14,7 @@ import { homeName } from './home-name.ts';
 export async function reachStore(): Promise<string> {
   if (!isInsideJob() || existsSync(PATHS.submissions)) return ownDirectory();
   try {
-    await retryWhileAgentRestarts(openStoreInJob);
+    await openStoreInJob();
     return PATHS.innerStore;
   } catch (cause) {
     throw notAtHome(cause);
