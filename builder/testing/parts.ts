@@ -54,6 +54,7 @@ export const NATIVE_PARTS: readonly Part[] = [
   part('late-writes', 'cluster', 'jobs that have failed, or were ended while home was offline, change no files'),
   part('mfs', 'cluster', '/mfs: rights, refusals, jobs that follow their files, a dead member'),
   part('membership', 'cluster', 'failure detection, rejoining, lab commands'),
+  part('restarts', 'cluster', 'commands return when their effect holds, with delayed calls and restarted agents'),
   part('native', 'cluster', 'the native lab: isolation, migration, faults, cleanup (needs root)'),
   part('spread', 'cluster', 'prove, unequal members, a node that joins'),
 ];

@@ -68,7 +68,7 @@ export function createAgentApi(services: AgentServices, stop: AbortSignal): Agen
     askLoads: async (member) => cluster.session?.jobs?.loads.ask(cluster.views(), member),
     events,
     speed,
-    jobs: createJobsApi(cluster, settings, clock),
+    jobs: new JobsApi({ jobs: () => cluster.session?.jobs, settings, members: () => cluster.views(), clock }),
     control: async (request) =>
       controlMembers(withoutPredecessors(cluster.views()), jobsOf(cluster).controlAt, request),
     async hardware(on, withReport) {
@@ -104,12 +104,6 @@ function jobCounts({ session }: Cluster): JobCounts {
     running: home?.jobs().filter((job) => !hasEnded(job)).length ?? 0,
     queued: home?.queued().length ?? 0,
   };
-}
-
-function createJobsApi(cluster: Cluster, settings: SettingsFile, clock: Clock): JobsApi {
-  const jobs = () => cluster.session?.jobs;
-  const starting = () => cluster.session?.isStarting === true;
-  return new JobsApi({ jobs, starting, settings, members: () => cluster.views(), clock });
 }
 
 /** Returns the members with their known loads. */

@@ -24,6 +24,7 @@ export async function bundleRuntime(cache: StepCache, root: string): Promise<Ste
     sources: await hashFolder(runtime, '**/*.{ts,tsx,css,html,svg}'),
     lock: await dependencyHash(root),
     esbuild: esbuildVersion,
+    delaySeed: delaySeed(),
     recipe: 4,
   };
   return cache.result('bundle', inputs, async (folder) => {
@@ -65,8 +66,18 @@ export async function bundleOptions(root: string, faults: boolean) {
     logLevel: 'silent',
     // The package exports only its index, whose side effects would add 500 kB that the key exchange does not need.
     alias: { '@matter/general': fileURLToPath(new URL('crypto/Spake2p.js', import.meta.resolve('@matter/general'))) },
-    define: { PLUMPOS_FAULTS: `${faults}`, PLUMPOS_WEB_BUNDLE: JSON.stringify(WEB_BUNDLE) },
+    define: {
+      PLUMPOS_FAULTS: `${faults}`,
+      PLUMPOS_DELAY_SEED: delaySeed(),
+      PLUMPOS_WEB_BUNDLE: JSON.stringify(WEB_BUNDLE),
+    },
   } as const satisfies BuildOptions;
+}
+
+/** Tests set this variable to get an agent that delays its calls (node-runtime/network/rpc/faults.ts). */
+function delaySeed(): string {
+  const seed = process.env['PLUMPOS_BUNDLE_DELAYS'] ?? '';
+  return /^[1-9]\d*$/.test(seed) ? seed : 'undefined';
 }
 
 /** Records the npm packages that these files belong to, for {@link bundledPackages}. */

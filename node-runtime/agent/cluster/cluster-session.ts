@@ -19,6 +19,7 @@ import { type MembershipService, startMembership } from '../../network/membershi
 import { type Overlay, startOverlay } from '../../network/overlay/overlay.ts';
 import { type AgentIdentity, changingFacts, firstEntry } from '../../network/membership/own-facts.ts';
 import type { OwnNumber } from '../../network/membership/own-number.ts';
+import { Condition } from '../../common/base/listeners.ts';
 
 /** The NICs as the other services see them. */
 export interface NicSource {
@@ -44,21 +45,22 @@ export interface SessionDeps {
 
 /** WireGuard's peers are updated once per burst of changes, after this delay. */
 const PEER_UPDATE_DELAY_MS = 50;
+/** Some of a restarted agent's peers may be gone. */
+const RELEARN_TIMEOUT_MS = 3000;
 
 /** Runs from joining a cluster until leaving it. */
 export class ClusterSession implements AsyncDisposable {
   readonly #deps: SessionDeps;
   readonly #peers: KnownPeers;
   readonly #overlay: Overlay;
+  readonly #memberChanges = new Condition();
   #membership: MembershipService | undefined;
   #discovery: Discovery | undefined;
   #direct: DirectServices | undefined;
   #jobs: Jobs | undefined;
-  #starting: Promise<void> | undefined;
   #peerUpdate: Disposable | undefined;
   #nicSubscription: Disposable | undefined;
   #closed = false;
-  #isStarting = false;
 
   private constructor(deps: SessionDeps, overlay: Overlay) {
     this.#deps = deps;
@@ -72,11 +74,16 @@ export class ClusterSession implements AsyncDisposable {
     const overlay = await startOverlay({ secret, nics, clock, log: log.child({ service: 'overlay' }) }, signal);
     const session = new ClusterSession(deps, overlay);
     if (overlay.problem === undefined) {
-      await session.#startMembershipAndDiscovery(secret, signal);
-      // The member counts as joined without waiting for the job services.
-      session.#starting = session.#startJobs();
+      await session.#startMembership(secret, signal);
+      // Nobody learns of a new member before it can answer. A restarted one first learns of the others again.
+      const isRestart = overlay.inheritedPeers.length > 0;
+      if (!isRestart) await session.#startJobs();
+      await session.#startDiscovery(secret);
+      if (isRestart) await session.#untilPeersKnown().then(() => session.#startJobs());
     }
     session.#nicSubscription = nics.onChange(() => session.factsChanged());
+    // A NIC may have changed during the start.
+    session.factsChanged();
     return session;
   }
 
@@ -110,11 +117,6 @@ export class ClusterSession implements AsyncDisposable {
     return this.#jobs;
   }
 
-  /** True while the job services are starting. */
-  get isStarting(): boolean {
-    return this.#isStarting;
-  }
-
   get overlay(): Overlay {
     return this.#overlay;
   }
@@ -144,7 +146,6 @@ export class ClusterSession implements AsyncDisposable {
     this.#closed = true;
     this.#nicSubscription?.[Symbol.dispose]();
     this.#peerUpdate?.[Symbol.dispose]();
-    await this.#starting;
     await this.#jobs?.[Symbol.asyncDispose]();
     // The overlay stops last, so that the other members hear that this one leaves, both on the LAN and in the overlay.
     this.#direct?.[Symbol.dispose]();
@@ -153,16 +154,16 @@ export class ClusterSession implements AsyncDisposable {
     await this.#overlay[Symbol.asyncDispose]();
   }
 
-  async #startMembershipAndDiscovery(secret: Uint8Array, signal: AbortSignal): Promise<void> {
+  async #startMembership(secret: Uint8Array, signal: AbortSignal): Promise<void> {
     const { identity, nics, clock, log, events, number } = this.#deps;
     const { id, overlay, port } = this.#overlay.self;
     const prefix = overlayPrefix(secret);
     const facts = changingFacts(identity, nics.list(), port, number.claim());
     const self = firstEntry(identity, { id, overlay }, facts, clock.wall());
-    const common = { clock, events };
     this.#membership = await startMembership(
       {
-        ...common,
+        clock,
+        events,
         log: log.child({ service: 'membership' }),
         overlay: this.#overlay,
         self,
@@ -171,21 +172,23 @@ export class ClusterSession implements AsyncDisposable {
       },
       signal,
     );
-    this.#discovery = await startDiscovery(
-      {
-        ...common,
-        log: log.child({ service: 'discovery' }),
-        nics,
-        secret,
-        openDeviceSocket,
-        self: () => this.#announcedSelf(),
-        members: () => this.#liveMemberCount(),
-        sought: () => this.#missingMapAddresses(),
-        onSeen: (peer) => this.#onAnnouncement(peer),
-        onBye: (key) => this.#onByebye(key),
-      },
-      signal,
-    );
+  }
+
+  async #startDiscovery(secret: Uint8Array): Promise<void> {
+    const { nics, clock, log, number } = this.#deps;
+    const prefix = overlayPrefix(secret);
+    this.#discovery = await startDiscovery({
+      clock,
+      log: log.child({ service: 'discovery' }),
+      nics,
+      secret,
+      openDeviceSocket,
+      self: () => this.#announcedSelf(),
+      members: () => this.#liveMemberCount(),
+      sought: () => this.#missingMapAddresses(),
+      onSeen: (peer) => this.#onAnnouncement(peer),
+      onBye: (key) => this.#onByebye(key),
+    });
     this.#direct = startDirectServices({
       secret,
       clock,
@@ -194,19 +197,23 @@ export class ClusterSession implements AsyncDisposable {
       mapped: () => number.listed,
       members: () => this.views(),
       powerFor: (by) => this.#jobs?.powerFor(by),
-      onSeen: (peer) => peer.id !== id && this.#onAnnouncement({ ...peer, overlay: overlayAddress(prefix, peer.id) }),
+      onSeen: (peer) =>
+        peer.id !== this.id && this.#onAnnouncement({ ...peer, overlay: overlayAddress(prefix, peer.id) }),
     });
+  }
+
+  #untilPeersKnown(): Promise<void> {
+    const areKnown = () => this.#overlay.inheritedPeers.every((id) => this.#membership?.core.entryOf(id) !== undefined);
+    return this.#memberChanges.until(areKnown, { clock: this.#deps.clock, timeoutMs: RELEARN_TIMEOUT_MS });
   }
 
   async #startJobs(): Promise<void> {
     const { startJobs, events } = this.#deps;
-    this.#isStarting = startJobs !== undefined;
     try {
       this.#jobs = await startJobs?.(this.#overlay, () => this.views());
     } catch (error) {
       events.publish('job.none', `this member cannot run jobs: ${messageOf(error)}`);
     }
-    this.#isStarting = false;
   }
 
   #announcedSelf() {
@@ -246,6 +253,7 @@ export class ClusterSession implements AsyncDisposable {
   }
 
   #changed(): void {
+    this.#memberChanges.notify();
     this.#setPeersSoon();
     this.#deps.onChange();
   }

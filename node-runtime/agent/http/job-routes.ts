@@ -108,7 +108,12 @@ export const JOB_ROUTES: readonly Route[] = [
     }),
   },
   { method: 'GET', path: '/v1/ctl', run: (api) => ({ json: api.jobs.settings() }) },
-  { method: 'POST', path: '/v1/ctl', mutates: true, run: (api, { body }) => ({ json: api.jobs.change(body) }) },
+  {
+    method: 'POST',
+    path: '/v1/ctl',
+    mutates: true,
+    run: async (api, { body }) => ({ json: await api.jobs.changeAndSave(body) }),
+  },
   { method: 'POST', path: '/v1/ctl/expel', mutates: true, run: async (api) => ({ json: await api.jobs.expel() }) },
   { method: 'POST', path: '/v1/ctl/bring', mutates: true, run: async (api) => ({ json: await api.jobs.bring() }) },
 ];

@@ -37,8 +37,6 @@ import { pollUntil } from '../../common/base/poll-until.ts';
 /** What the jobs API needs. */
 export interface JobsApiDeps {
   jobs(): Jobs | undefined;
-  /** Returns true while the job services are still recovering the state of the previous agent. */
-  starting?(): boolean;
   readonly settings: SettingsFile;
   members(): readonly NodeView[];
   readonly clock: Clock;
@@ -220,6 +218,12 @@ export class JobsApi {
     return { ...this.#deps.settings.get(), closed: this.#deps.jobs()?.unfit() };
   }
 
+  /** Like {@link change}, and marks a node's settings as `unsaved` if no other member has stored them in time. */
+  async changeAndSave(patch: unknown) {
+    const settings = this.change(patch);
+    return (await this.#deps.jobs()?.isSaved()) === false ? { ...settings, unsaved: true } : settings;
+  }
+
   /** Changes the settings. @throws PlumpError PLUMP_USAGE if a value is invalid */
   change(patch: unknown) {
     try {
@@ -235,8 +239,6 @@ export class JobsApi {
 
   #jobs(): Jobs {
     const jobs = this.#deps.jobs();
-    if (jobs === undefined && this.#deps.starting?.() === true)
-      throw new PlumpError('PLUMP_BUSY', 'the agent has just started and is still recovering its jobs');
     if (jobs === undefined)
       throw new PlumpError('PLUMP_REFUSED', 'this member cannot run jobs because it is not in a cluster');
     return jobs;

@@ -50,6 +50,8 @@ export interface Jobs extends AsyncDisposable {
   expel(): Promise<SweepReport>;
   /** Returns why this member takes no guests now, apart from `block`. */
   unfit(): string | undefined;
+  /** Waits briefly until this member's settings would outlast a reboot, and tells whether they would. */
+  isSaved(): Promise<boolean>;
   /** Returns the operations on the settings of the member with this overlay address. */
   readonly controlAt: (member: string) => ControlOps;
   /** The same for its power. */
@@ -94,11 +96,13 @@ async function startJobs(given: JobsDeps): Promise<Jobs> {
   const keep = replication.exchange.bind(replication);
   const expel = () =>
     balance.keepClear(() => expelGuests(self, guests, client).finally(() => void guests.closeLanes()));
-  const control = (sender: string) => controlFor({ ...deps, unfit, expel, bring: () => bringHome(home) }, sender);
+  const [isSaved, untilRestored] = [() => replication.isSaved(), () => replication.untilRestored()];
+  const control = (sender: string) =>
+    controlFor({ ...deps, unfit, expel, isSaved, bring: () => bringHome(home) }, sender);
   const { confirm } = services.use(await startMfs(deps, { jobs: () => home.jobs(), ask: client.confirm }));
   const power = (sender: string) => ownPower.opsFor(sender);
   const operations = { control, power, hardware: nodeHardware(deps), load: () => loadAt(self), keep, confirm };
-  services.use(serveMembers(deps, home, guard, { guests: receiver, ...operations }));
+  services.use(serveMembers(deps, home, guard, { guests: receiver, untilRestored, ...operations }));
   await serveDeputies(services, deps, home, kernel, files);
   const owned = services.move();
   const logFailure = (error: unknown) => log.error('cannot end a job', { error: messageOf(error) });
@@ -111,6 +115,7 @@ async function startJobs(given: JobsDeps): Promise<Jobs> {
     timeAt: (member) => client.time(member),
     expel,
     unfit,
+    isSaved,
     controlAt: (member) => (member === self ? control(self) : client.control(member)),
     powerAt: (member) => (member === self ? power(self) : client.power(member)),
     hardwareAt: (member) => (member === self ? operations.hardware : client.hardware(member)),

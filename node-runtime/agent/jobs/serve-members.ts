@@ -8,7 +8,10 @@ import { type MemberServerDeps, startMemberServer } from '../../network/rpc/memb
 import type { JobsDeps } from './jobs-deps.ts';
 import { lanPaths } from './lan-paths.ts';
 
-type MemberOperations = Pick<MemberServerDeps, 'load' | 'keep' | 'control' | 'power' | 'hardware' | 'confirm'>;
+type MemberOperations = Pick<
+  MemberServerDeps,
+  'load' | 'keep' | 'untilRestored' | 'control' | 'power' | 'hardware' | 'confirm'
+>;
 
 export function serveMembers(
   deps: JobsDeps,

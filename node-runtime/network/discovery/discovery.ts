@@ -62,8 +62,7 @@ export interface Discovery extends AsyncDisposable {
 }
 
 /** Starts discovery. Without a cluster secret, the returned service does nothing. */
-export async function startDiscovery(deps: DiscoveryDeps, signal: AbortSignal): Promise<Discovery> {
-  signal.throwIfAborted();
+export async function startDiscovery(deps: DiscoveryDeps): Promise<Discovery> {
   return deps.secret === undefined ? silent() : new RunningDiscovery(deps, deps.secret);
 }
 

@@ -1,6 +1,5 @@
 // The membership service: runs the SWIM protocol of core/ over a UDP socket in the overlay.
 import type { Clock } from '../../common/base/clock.ts';
-import { sleep } from '../../common/base/clock.ts';
 import type { Log } from '../../common/base/log.ts';
 import { Membership } from './core/membership.ts';
 import { LAN } from './core/settings.ts';
@@ -40,8 +39,6 @@ export interface MembershipService extends AsyncDisposable {
   readonly counts: GossipCounts;
 }
 
-/** The leave message is sent twice, one gossip interval apart. The socket stays open until both have gone out. */
-const LEAVE_GRACE_MS = LAN.gossipMs + 100;
 /**
  * A 32-bit PC may handle only ten datagrams per second. Behind a long queue it would answer every probe too late, and the
  * retries would keep the queue full.
@@ -101,8 +98,7 @@ export async function startMembership(deps: MembershipServiceDeps, signal: Abort
     core,
     counts,
     async [Symbol.asyncDispose]() {
-      core.leave();
-      await sleep(clock, LEAVE_GRACE_MS);
+      await new Promise<void>((resolve) => core.leave(resolve));
       core[Symbol.dispose]();
       socket.close();
     },

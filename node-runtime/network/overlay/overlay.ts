@@ -52,6 +52,8 @@ export interface Overlay extends AsyncDisposable {
   peerHeard(id: string, endpoint: Pick<Endpoint, 'address' | 'port'>): void;
   /** Registers a callback that pings a peer after a failover. Any reply shows that the new endpoint works. */
   onFailover(ping: (id: string) => void): void;
+  /** The keys of the peers that the previous agent had, if this one has taken over its interface. */
+  readonly inheritedPeers: readonly string[];
   /** Returns the current route to each peer. */
   paths(): PeerPath[];
   /** Opens a UDP socket at this member's overlay address. The filter admits only the ports in common/model/net/ports.ts. */
@@ -132,6 +134,7 @@ interface RunningDevice {
   readonly mtu: number;
   /** The error that prevented the packet filter from being installed, if any. */
   readonly unfiltered: string | undefined;
+  readonly inheritedPeers: readonly string[];
 }
 
 async function bringUp(
@@ -154,7 +157,9 @@ async function bringUp(
     const reused = existing?.publicKey === keys.publicKey && existing.port > 0 && (await device.hasAddress(address));
     const spec = { keys, port: PORTS.wireguard, address, prefixLength: OVERLAY_PREFIX_LENGTH, mtu };
     if (reused) await device.setMtu(mtu);
-    return { namespace, device, port: reused ? existing.port : await device.create(spec), mtu, unfiltered };
+    const inheritedPeers = reused ? existing.peers.map(({ publicKey }) => publicKey) : [];
+    const port = reused ? existing.port : await device.create(spec);
+    return { namespace, device, port, mtu, unfiltered, inheritedPeers };
   } catch (error) {
     await device.remove();
     namespace[Symbol.dispose]();
@@ -235,6 +240,10 @@ class RunningOverlay implements Overlay {
     this.#ping = ping;
   }
 
+  get inheritedPeers(): readonly string[] {
+    return this.#up.inheritedPeers;
+  }
+
   paths(): PeerPath[] {
     return this.#peers.paths();
   }
@@ -288,6 +297,7 @@ function disabledOverlay(keys: WireGuardKeys, overlay: string, problem: string, 
     peerHealth() {},
     peerHeard() {},
     onFailover() {},
+    inheritedPeers: [],
     paths: () => [],
     udpSocket: refuse,
     listenTcp: refuse,

@@ -2,10 +2,15 @@
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import { PlumpError } from '../../common/base/errors.ts';
+import { seededRandom } from '../../common/base/seeded-random.ts';
 
 /** True in test bundles (test/helpers/lab/agents.ts). The builder defines it as false, which removes this code. */
 declare const PLUMPOS_FAULTS: boolean;
 
+/** A test bundle with a seed delays the calls between members. */
+declare const PLUMPOS_DELAY_SEED: number | undefined;
+
+const MAX_DELAY_MS = 300;
 /** Each line has the form `SIDE.OPERATION[.done] ACTION [LABEL]` and triggers once. Labels tell equal lines apart. */
 const FILE = '/run/plumpos/fault';
 const POLL_INTERVAL_MS = 50;
@@ -18,6 +23,21 @@ const POLL_INTERVAL_MS = 50;
  */
 export function withFaults<T extends object>(side: 'home' | 'host' | 'guests', operations: T): T {
   return typeof PLUMPOS_FAULTS !== 'undefined' && PLUMPOS_FAULTS ? faulty(side, operations) : operations;
+}
+
+type Delayed = (call: () => Promise<unknown>) => Promise<unknown>;
+let random: (() => number) | undefined;
+
+/** Returns what runs the calls of one connection. With a seed, it delays each call and each answer. */
+export function connectionDelays(): Delayed {
+  if (typeof PLUMPOS_DELAY_SEED === 'undefined') return (call) => call();
+  const next = (random ??= seededRandom(PLUMPOS_DELAY_SEED));
+  let arrived: Promise<unknown> = Promise.resolve();
+  return async (call) => {
+    // TCP keeps the calls in order.
+    await (arrived = Promise.all([arrived, wait(next() * MAX_DELAY_MS)]).then(() => {}));
+    return await call().finally(() => wait(next() * MAX_DELAY_MS));
+  };
 }
 
 function faulty<T extends object>(side: string, operations: T): T {

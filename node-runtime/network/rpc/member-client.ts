@@ -11,6 +11,7 @@ import { PORTS } from '../../common/model/net/ports.ts';
 import { POWER_CALLS, type PowerOps } from '../../common/model/member/power.ts';
 import { MemberConnection, type SentCall } from './member-connection.ts';
 import { HARDWARE_CALL, type HardwareOps } from '../../common/model/member/hardware.ts';
+import { setTimeout as wait } from 'node:timers/promises';
 
 export interface MemberClientDeps {
   connectTcp(address: string, port: number): Socket;
@@ -18,6 +19,8 @@ export interface MemberClientDeps {
   nameOf(member: string): string;
   /** The heartbeat interval during long calls, in ms. */
   readonly pingMs?: number;
+  /** How long calls wait for a member that refuses connections. */
+  readonly restartMs?: number;
 }
 
 /** The default heartbeat interval. A long call fails after MAX_MISSED consecutive missed heartbeats. */
@@ -25,6 +28,9 @@ const HEARTBEAT_INTERVAL_MS = 7000;
 const MAX_MISSED = 2;
 /** A member that answers a ping within this time is alive, even if it is too slow to be of use. */
 const LIVENESS_TIMEOUT_MS = 90_000;
+
+/** A member's kernel refuses connections while its agent restarts. The member is still listed as alive then. */
+const RESTART = { timeoutMs: 10_000, retryMs: 200 } as const;
 
 /** Each boot of a member brings a new address. */
 const MAX_STUBS = 4096;
@@ -35,6 +41,8 @@ export class MemberClient implements Disposable {
   readonly #pingMs: number;
   readonly #connections = new Map<string, MemberConnection>();
   readonly #hosts = new Map<string, HostOps>();
+  /** When each member began to refuse connections. */
+  readonly #refusingSince = new Map<string, number>();
   #disposed = false;
 
   constructor(deps: MemberClientDeps) {
@@ -121,26 +129,41 @@ export class MemberClient implements Disposable {
 
   async #request(member: string, name: string, args: readonly unknown[], ms: number, long = false): Promise<unknown> {
     let sent: SentCall | undefined;
-    const abort = (reason: Error) => sent?.abandon(this.#unreachable(member, reason));
+    let isAborted = false;
+    const abort = (reason: Error) => {
+      isAborted = true;
+      sent?.abandon(this.#unreachable(member, reason));
+    };
     const timer = setTimeout(() => abort(new Error(`${name} timed out after ${ms / 1000} s`)), ms);
     const heartbeat = long ? this.#heartbeat(member, abort) : undefined;
     try {
-      for (let mayRetry = true; ; mayRetry = false) {
+      for (let mayRetry = true; ; ) {
         const connection = this.#connection(member);
         const { proven } = connection;
+        if (proven) this.#refusingSince.delete(member);
         sent = connection.send(name, args);
         try {
           return await sent.response;
         } catch (error) {
+          if (mayRetry && this.#isRestarting(member, error)) await wait(RESTART.retryMs);
           // The member may have restarted since its last answer. All operations are idempotent, so retry once.
-          if (error instanceof PlumpError || !proven || !mayRetry || this.#disposed)
-            throw this.#unreachable(member, error);
+          else if (mayRetry && proven && !(error instanceof PlumpError)) mayRetry = false;
+          else isAborted = true;
+          if (isAborted || this.#disposed) throw this.#unreachable(member, error);
         }
       }
     } finally {
       clearTimeout(timer);
       clearInterval(heartbeat);
     }
+  }
+
+  #isRestarting(member: string, error: unknown): boolean {
+    if ((error as NodeJS.ErrnoException).code !== 'ECONNREFUSED') return false;
+    const since = this.#refusingSince.get(member) ?? performance.now();
+    if (this.#refusingSince.size >= MAX_STUBS) this.#refusingSince.clear();
+    this.#refusingSince.set(member, since);
+    return performance.now() < since + (this.#deps.restartMs ?? RESTART.timeoutMs);
   }
 
   #unreachable(member: string, cause: unknown): PlumpError {

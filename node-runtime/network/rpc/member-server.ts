@@ -14,6 +14,7 @@ import { LineReader } from './line-reader.ts';
 import { encodeRefusal, formatLine, MAX_LINE_BYTES, parseLine, type RpcLine, valueOf } from './rpc-line.ts';
 import { SenderBounds } from './sender-bounds.ts';
 import { HARDWARE_CALL, type HardwareOps } from '../../common/model/member/hardware.ts';
+import { connectionDelays } from './faults.ts';
 
 /** The operations that a member offers. `sender` is the caller's overlay address, which WireGuard authenticates. */
 export interface MemberServerDeps extends ImageServerDeps {
@@ -32,6 +33,8 @@ export interface MemberServerDeps extends ImageServerDeps {
   wall(): number;
   /** Stores a replica of the settings of a diskless member. */
   keep(sender: string, given: SettingsReplica): SettingsReplica | undefined;
+  /** Resolves when this member has its settings. The calls that depend on them wait for that. */
+  readonly untilRestored?: () => Promise<void>;
 }
 
 const MAX_CONNECTIONS = 1024;
@@ -67,13 +70,14 @@ export function startMemberServer(deps: MemberServerDeps): AsyncDisposable {
 function serve(deps: MemberServerDeps, bounds: SenderBounds, socket: Socket): void {
   const sender = socket.remoteAddress ?? '';
   const reader = new LineReader();
+  const delayed = connectionDelays();
   const respond = (id: number, word: string, value: unknown) => {
     // A sender that does not read its responses gets no more of its requests read.
     if (socket.writable && !socket.write(formatLine(id, word, value))) socket.pause();
   };
   const handle = (line: RpcLine) =>
     bounds
-      .run(sender, line.json.length, () => dispatch(deps, sender, line))
+      .run(sender, line.json.length, () => delayed(() => dispatch(deps, sender, line)))
       .then(
         (value) => respond(line.id, 'ok', value),
         (error: unknown) => {
@@ -97,6 +101,7 @@ async function dispatch(deps: MemberServerDeps, sender: string, line: RpcLine): 
   const name = line.word;
   const args = (call: MemberCall) => call.args(valueOf(line, `the request ${name}`), name);
   if (name === 'keep') return deps.keep(sender, args(REPLICATE_CALL)[0] as SettingsReplica);
+  if (name !== 'time') await deps.untilRestored?.();
   if (name === 'confirm' && deps.confirm) return deps.confirm(sender, args(CONFIRM_CALL)[0] as Claim);
   if (name === 'load' || name === 'time') {
     args(name === 'load' ? LOAD_CALL : TIME_CALL);

@@ -22,6 +22,8 @@ export interface MemberControlDeps extends Readonly<Record<SweepName, () => Prom
   readonly events: Pick<EventRing, 'publish'>;
   members(): readonly NodeView[];
   unfit(): string | undefined;
+  /** Waits briefly until the settings would outlast a reboot. */
+  isSaved?(): Promise<boolean>;
   readonly migration: { readonly status: Pick<MigrationStatus, 'reason'> };
 }
 
@@ -59,7 +61,8 @@ export function controlFor(deps: MemberControlDeps, sender: string): ControlOps 
           .join(' '),
       );
       deps.settings.set(patchOf(change));
-      return show();
+      const isUnsaved = (await deps.isSaved?.()) === false;
+      return { ...show(), ...(isUnsaved && { unsaved: true }) };
     },
     async ctlSweep(name) {
       admit(name);

@@ -13,6 +13,7 @@ import type { NodeView } from '../../common/model/member/member.ts';
 import { saveState, loadState } from '../../system/linux/files/state-file.ts';
 import type { EventRing } from '../../common/events/events.ts';
 import type { SettingsFile } from './job-settings.ts';
+import { Condition } from '../../common/base/listeners.ts';
 
 export interface SettingsReplicationDeps {
   readonly settings: SettingsFile;
@@ -28,6 +29,8 @@ export interface SettingsReplicationDeps {
 }
 
 const POLL_INTERVAL_MS = 2000;
+/** How long a caller waits for the holders. Other members give a call at least 5 s. */
+const HOLDERS_TIMEOUT_MS = 3000;
 /** The maximum number of concurrent exchanges. */
 const MAX_EXCHANGES = 4;
 
@@ -47,6 +50,8 @@ export class SettingsReplication implements Disposable {
   readonly #failed = new Set<string>();
   /** The holders of this member's replica, and the member list that they were chosen from. */
   #chosen: { readonly members: readonly NodeView[]; readonly holders: readonly NodeView[] } | undefined;
+  readonly #exchanges = new Condition();
+  #restored: Promise<void> | undefined;
   #timer: Disposable | undefined;
 
   constructor(deps: SettingsReplicationDeps) {
@@ -78,6 +83,35 @@ export class SettingsReplication implements Disposable {
     return this.#store.exchange(given, macs);
   }
 
+  /** Resolves when each holder has been asked for this node's settings, or the first caller has waited long enough. */
+  untilRestored(): Promise<void> {
+    return (this.#restored ??= this.#awaitHolders((answered, all) => answered > 0 && answered === all).then(() => {}));
+  }
+
+  /** Resolves to whether the current settings would outlast a reboot, because this is a head or a holder has them. */
+  isSaved(): Promise<boolean> {
+    return this.#awaitHolders((answered, all) => answered > 0 || all === 0).then(() => this.#holders().answered !== 0);
+  }
+
+  async #awaitHolders(isEnough: (answered: number, all: number) => boolean): Promise<void> {
+    this.#sendToHolders();
+    const isDone = () => {
+      const { answered, all } = this.#holders();
+      return answered === undefined || isEnough(answered, all);
+    };
+    await this.#exchanges.until(isDone, { clock: this.#deps.clock, timeoutMs: HOLDERS_TIMEOUT_MS });
+  }
+
+  /** Counts the holders, and those that have the current settings. A head needs none. */
+  #holders(): { readonly all: number; readonly answered?: number } {
+    const members = this.#deps.members();
+    const mac = nodeMac(members);
+    if (mac === undefined) return { all: 0 };
+    const holders = this.#holdersAmong(members, mac);
+    const current = holders.filter(({ overlay }) => this.#sent.get(overlay) === this.#stateKey());
+    return { all: holders.length, answered: current.length };
+  }
+
   /** Finds new holders, and retries the exchanges that have failed. */
   #poll(): void {
     this.#timer = pollAfter(this.#deps.clock, POLL_INTERVAL_MS, () => this.#poll());
@@ -89,9 +123,8 @@ export class SettingsReplication implements Disposable {
   /** Starts exchanges with holders that lack the current state. Each one that ends starts the next. */
   #sendToHolders(): void {
     const all = this.#deps.members();
-    const self = all.find((view) => view.self);
-    const mac = self?.macs[0];
-    if (self?.kind !== 'node' || mac === undefined) return;
+    const mac = nodeMac(all);
+    if (mac === undefined) return;
     for (const { overlay } of this.#holdersAmong(all, mac))
       if (
         this.#sent.get(overlay) !== this.#stateKey() &&
@@ -128,6 +161,7 @@ export class SettingsReplication implements Disposable {
       this.#sending.delete(member);
     }
     if (this.#timer !== undefined) this.#sendToHolders();
+    this.#exchanges.notify();
   }
 
   #adopt(replica: SettingsReplica, member: string): void {
@@ -155,4 +189,10 @@ export class SettingsReplication implements Disposable {
   #stateKey(): string {
     return `${this.#own.version} ${this.#own.boot}`;
   }
+}
+
+/** Returns this member's first MAC address if it is a node. */
+function nodeMac(members: readonly NodeView[]): string | undefined {
+  const self = members.find((view) => view.self);
+  return self?.kind === 'node' ? self.macs[0] : undefined;
 }

@@ -225,13 +225,8 @@ test.serial('with every CPU busy for a minute, only the member that was killed i
 test.serial('the power button makes a node leave, and after a restart it rejoins with its settings', async (t) => {
   const speed = async () => (await lab.on('n1', 'plumpos', 'ctl', 'getspeed')).trim();
   await lab.on('n1', 'plumpos', 'ctl', 'setspeed', '777');
-  // Give the other members time to store the setting.
-  await lab.pause(10_000);
   await lab.ok('off', 'n1');
-  await lab.until(
-    () => lab.states('head'),
-    (states) => states.includes('n1 left'),
-  );
+  t.true((await lab.states('head')).includes('n1 left'));
   await lab.ok('start', 'n1', 'n2');
   for (const name of all) {
     const living = async () => (await lab.states(name)).filter((state) => state.endsWith(' alive'));

@@ -1,6 +1,5 @@
 // /mfs keeps private files private, attracts jobs to their files and fails when a member dies.
 import test from 'ava';
-import { untilAgentsAnswer } from '../../helpers/lab/agents.ts';
 import { lastSeq } from '../../helpers/lab/lab-events.ts';
 import { onlyJob } from '../../helpers/lab/jobs-room.ts';
 import { labForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
@@ -18,7 +17,6 @@ test.serial('a head shares nothing until root names a directory, and keeps it wh
   t.regex((await asAlice('plumpos share /srv/shared')).stderr, /root/);
   t.is(await lab.on('head', 'plumpos', 'share', '/srv/shared'), '/srv/shared  read-write');
   await lab.on('head', 'sh', '-c', 'echo public >/srv/shared/public; systemctl restart plumpos');
-  await untilAgentsAnswer(lab, 3);
   const read = () => lab.exec('n1', ['cat', '/mfs/head/srv/shared/public']);
   t.is((await lab.poll(read, ({ status }) => status === 0)).stdout, 'public\n');
   t.notRegex(await lab.on('head', 'df'), /mfs/);

@@ -1,7 +1,7 @@
 // A real head serves the page: a job is started and dragged between two nodes, and `ctl --on` and the history work.
 import test from 'ava';
 import type { ControlResult } from '#runtime/common/model/member/member-control.ts';
-import { killAgent, untilAgentsAnswer } from '../../helpers/lab/agents.ts';
+import { killAgent } from '../../helpers/lab/agents.ts';
 import { startBrowser } from '../../helpers/tools/browser.ts';
 import { labForJobs } from '../../helpers/lab/lab-fixtures.ts';
 import { tunnelTo } from '../../helpers/lab/lab-tunnel.ts';
@@ -93,8 +93,7 @@ test.serial('the history survives a crash of the agent, and shows a user only he
 });
 
 test.serial('ctl --on changes a node from anywhere, and a head only after ctl remote', async (t) => {
-  for (const name of ['head', 'n1']) await lab.settle(name, ['head alive', 'n1 alive', 'n2 alive']);
-  await untilAgentsAnswer(lab, 3);
+  await lab.settle('head', ['head alive', 'n1 alive', 'n2 alive']);
   await lab.on('head', 'plumpos', 'ctl', '--on', 'n2', 'block');
   const refused = await lab.exec('n1', ['plumpos', 'ctl', '--all', 'lstay']);
   t.is(refused.status, 3);

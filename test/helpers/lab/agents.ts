@@ -22,17 +22,6 @@ export function killAgent(isHead: boolean): string {
   return `${signalAgent(isHead, 'KILL')}; for _ in $(seq 100); do [ -e /proc/$pid ] || break; sleep 0.1; done`;
 }
 
-/**
- * Waits until the job services of this many members answer the head. A member is listed as alive while its agent
- * restarts, and a new agent joins before it has started those services.
- */
-export async function untilAgentsAnswer(lab: LabUnderTest, count: number): Promise<void> {
-  await lab.until(
-    () => lab.ask('head', '/v1/places'),
-    ({ body }) => Array.isArray(body) && body.length >= count,
-  );
-}
-
 /** A shell script that kills a machine's relay. It retries, because the relay may be restarting. */
 export const KILL_RELAY = 'until pid=$(pidof relay) && kill -9 $pid; do sleep 0.2; done';
 

@@ -14,8 +14,8 @@ import { VERSION } from '#runtime/common/base/version.ts';
 import type { ClusterEvent } from '#runtime/common/model/event.ts';
 import type { NodeView } from '#runtime/common/model/member/member.ts';
 import { type AgentAnswer, AgentLines } from './agent-lines.ts';
-import { finalFolder } from '../builder/boots.ts';
 import { type Ended, labExec } from './lab-exec.ts';
+import { imageFolder } from './delayed-image.ts';
 
 export type { Ended } from './lab-exec.ts';
 
@@ -124,7 +124,7 @@ export class LabUnderTest implements AsyncDisposable {
 
   /** `lab up` with the image under test. */
   async up(...args: string[]): Promise<readonly MachineView[]> {
-    const iso = path.join(finalFolder, 'plumpos.iso');
+    const iso = path.join(await imageFolder(this.file('image')), 'plumpos.iso');
     this.isNative = args.includes('--native');
     return JSON.parse(await this.ok('up', ...args, '--iso', iso, '--json')) as MachineView[];
   }

@@ -60,21 +60,18 @@ export class SsdpMember implements AsyncDisposable {
 
   async start(secret: Uint8Array | 'none' = OURS, ownClock = clock): Promise<this> {
     const self = { protocol: PROTOCOL, publicKey: this.id, port: 7904, name: this.#name, image: 'test' };
-    this.#discovery = await startDiscovery(
-      {
-        nics: { list: () => [...this.#nics.values()], onChange: (changed) => this.#changed.add(changed) },
-        secret: secret === 'none' ? undefined : secret,
-        self: () => self,
-        members: () => 1 + this.seen.size,
-        sought: () => this.sought,
-        onSeen: (peer) => void this.seen.set(peer.name, peer),
-        onBye: (id) => void this.byes.push(id),
-        clock: ownClock,
-        log,
-        openDeviceSocket: (nic, port) => this.host.namespace.run(() => openDeviceSocket(nic, port)),
-      },
-      new AbortController().signal,
-    );
+    this.#discovery = await startDiscovery({
+      nics: { list: () => [...this.#nics.values()], onChange: (changed) => this.#changed.add(changed) },
+      secret: secret === 'none' ? undefined : secret,
+      self: () => self,
+      members: () => 1 + this.seen.size,
+      sought: () => this.sought,
+      onSeen: (peer) => void this.seen.set(peer.name, peer),
+      onBye: (id) => void this.byes.push(id),
+      clock: ownClock,
+      log,
+      openDeviceSocket: (nic, port) => this.host.namespace.run(() => openDeviceSocket(nic, port)),
+    });
     return this;
   }
 

@@ -48,6 +48,8 @@ const decodeMemberSettings = object({
   unfit: optional(text()),
   /** Why no job can migrate to or from it. */
   immobile: optional(text()),
+  /** After a change: no other member has stored this node's settings. */
+  unsaved: optional(boolean),
 });
 export type MemberSettings = Decoded<typeof decodeMemberSettings>;
 

@@ -32,6 +32,7 @@ export interface MembershipDeps {
 
 /** The maximum number of updates offered to one datagram. More would not fit. */
 const MAX_OFFERED = 24;
+const MAX_GOODBYES = 10;
 
 /**
  * Tracks who is in the cluster. It does no I/O: the transport sends and the clock calls back. The overlay authenticates
@@ -46,6 +47,8 @@ export class Membership implements Disposable {
   readonly #roster: Roster;
   readonly #sync: PeerSync;
   readonly #views: MemberViews;
+  /** The members that have not yet acknowledged this one's departure. */
+  #unaware = new Set<string>();
   #prober: Prober | undefined;
   #tick: Disposable | undefined;
   #gossip: Disposable | undefined;
@@ -110,18 +113,22 @@ export class Membership implements Disposable {
     if (this.#running() && peer !== undefined) this.#send(peer.entry.overlay, { kind: 'ping', seq: 0 });
   }
 
-  /** Announces the departure to all members, twice in case of loss, and stops. The list is kept for {@link rejoin}. */
-  leave(): void {
-    if (this.#own.left) return;
+  /**
+   * Stops, and announces the departure until each member has acknowledged it or the tries are used up. The list is kept
+   * for {@link rejoin}.
+   */
+  leave(onDone?: () => void): void {
+    if (this.#own.left) return onDone?.();
     const { clock, settings, transport } = this.#deps;
     this.#own.leave();
     this[Symbol.dispose]();
-    const goodbye = () => {
-      for (const peer of this.#table.living())
-        transport.send(peer.entry.overlay, { kind: 'gossip' }, [this.#own.update()]);
+    this.#unaware = new Set(this.#table.living().map(({ entry }) => entry.overlay));
+    const goodbye = (tries: number) => {
+      if (tries === MAX_GOODBYES || !this.#own.left || this.#unaware.size === 0) return onDone?.();
+      for (const member of this.#unaware) transport.send(member, { kind: 'ping', seq: 0 }, [this.#own.update()]);
+      clock.after(settings.gossipMs, () => goodbye(tries + 1));
     };
-    goodbye();
-    clock.after(settings.gossipMs, () => this.#own.left && goodbye());
+    goodbye(0);
   }
 
   /** Resumes after {@link leave}. */
@@ -135,6 +142,7 @@ export class Membership implements Disposable {
 
   /** Handles a message. The overlay has authenticated `from`. */
   receive(from: string, message: Message, updates: readonly Update[]): void {
+    if (message.kind === 'ack' && message.seq === 0) this.#unaware.delete(from);
     if (!this.#running()) return;
     for (const update of updates) {
       if (update.id === this.#own.entry.id) this.#aboutSelf(from, update);

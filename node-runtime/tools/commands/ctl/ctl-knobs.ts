@@ -7,12 +7,14 @@ import { STANDARD_SPEED } from '../../../common/model/cpu/speed.ts';
 import { speedOf } from './ctl-speed.ts';
 
 type Show = (answer: unknown, text: string) => void;
+type Change = Readonly<Record<string, unknown>>;
 type Args = readonly (string | undefined)[];
 
-export const CTL_KNOBS: Readonly<Record<string, (args: Args, show: Show) => Promise<void>>> = {
+/** A subcommand that sets something returns its change. */
+export const CTL_KNOBS: Readonly<Record<string, (args: Args, show: Show) => Promise<Change | void>>> = {
   async setspeed(args) {
     rejectExtraArgs('setspeed', args, 1);
-    await agentClient().jobs.change({ speed: args[0] === 'measured' ? null : speedOf(args[0]) });
+    return { speed: args[0] === 'measured' ? null : speedOf(args[0]) };
   },
   async getyard(args, show) {
     rejectExtraArgs('getyard', args, 0);
@@ -21,7 +23,7 @@ export const CTL_KNOBS: Readonly<Record<string, (args: Args, show: Show) => Prom
   },
   async setyard(args) {
     rejectExtraArgs('setyard', args, 1);
-    await agentClient().jobs.change({ yard: await yardOf(args[0]) });
+    return { yard: await yardOf(args[0]) };
   },
   async getdecay(args, show) {
     rejectExtraArgs('getdecay', args, 0);
@@ -30,7 +32,7 @@ export const CTL_KNOBS: Readonly<Record<string, (args: Args, show: Show) => Prom
   },
   async setdecay(args) {
     rejectExtraArgs('setdecay', args, 3);
-    await agentClient().jobs.change(decayOf(args));
+    return decayOf(args);
   },
 };
 

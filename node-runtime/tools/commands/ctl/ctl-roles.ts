@@ -45,8 +45,10 @@ export function roleLines({ role: name, closed }: Readonly<Record<string, unknow
   return [`role ${role}: ${ROLE_MEANINGS[role]}`, ...now];
 }
 
-/** Returns a note for a change that has no effect with the member's other settings. */
+/** Returns a note for a change that will not last, or has no effect with the member's other settings. */
 export function noEffectNote(change: SettingsChange, now: Readonly<Record<string, unknown>>): string | undefined {
+  if (now['unsaved'] === true)
+    return 'warning: no other member has stored this setting yet, and this node forgets it when it reboots';
   const isForAdaptive = change.hours !== undefined || change.idleSeconds !== undefined;
   if (isForAdaptive && now['role'] !== 'adaptive') return "this applies only after 'plumpos ctl role adaptive'";
   const takesGuests = change.role !== undefined && change.role !== 'half-duplex' && change.role !== 'off';

@@ -92,6 +92,11 @@ succeeded.`,
     const [subcommand, name, value, extra] = positionals;
     const { jobs } = agentClient(io.signal);
     const show = (answer: unknown, text: string) => io.out(values.json ? `${JSON.stringify(answer)}\n` : text);
+    const change = async (patch: Readonly<Record<string, unknown>>) => {
+      const note = noEffectNote(patch, await jobs.change(patch));
+      if (note !== undefined) io.err(note);
+      return EXIT.done;
+    };
     if (subcommand === undefined) {
       const settings = await jobs.settings();
       show(settings, settingsText(settings));
@@ -103,11 +108,7 @@ succeeded.`,
       return EXIT.done;
     }
     const poolChange = poolChangeOf(positionals);
-    if (poolChange !== undefined) {
-      const note = noEffectNote(poolChange, await jobs.change(poolChange));
-      if (note !== undefined) io.err(note);
-      return EXIT.done;
-    }
+    if (poolChange !== undefined) return await change(poolChange);
     if (isNodeQuery(subcommand)) {
       const { json, text, exit } = await ctlNode(subcommand, [name, value]);
       show(json, text);
@@ -115,8 +116,8 @@ succeeded.`,
     }
     const knob = Object.hasOwn(CTL_KNOBS, subcommand) ? CTL_KNOBS[subcommand] : undefined;
     if (knob !== undefined) {
-      await knob([name, value, extra], show);
-      return EXIT.done;
+      const patch = await knob([name, value, extra], show);
+      return patch === undefined ? EXIT.done : await change(patch);
     }
     if (subcommand === 'expel' || subcommand === 'bring') {
       rejectExtraArgs(subcommand, [name, value, extra], 0);
@@ -142,8 +143,7 @@ succeeded.`,
           : undefined;
     if (patch === undefined || extra !== undefined || (subcommand !== 'set' && name !== undefined))
       throw new PlumpError('PLUMP_USAGE', `plumpos ctl: '${subcommand}' is not known`, { hint: 'plumpos ctl --help' });
-    await jobs.change(patch);
-    return EXIT.done;
+    return await change(patch);
   },
 });
 

@@ -1,6 +1,6 @@
 // Injects faults into a lab from outside its machines, and recovers from them.
 
-import { faultyAgents, KILL_RELAY, killAgent, untilAgentsAnswer } from '../../lab/agents.ts';
+import { faultyAgents, KILL_RELAY, killAgent } from '../../lab/agents.ts';
 import type { LabUnderTest } from '../../lab/lab.ts';
 import { type Blow, MACHINES, type Store } from './trial.ts';
 
@@ -63,11 +63,10 @@ export async function overcome(lab: LabUnderTest, blow: Blow): Promise<void> {
   await settled(lab);
 }
 
-/** Waits until the head sees all members as alive, and their agents answer. @throws on timeout */
+/** Waits until the head sees all members as alive. @throws on timeout */
 export async function settled(lab: LabUnderTest): Promise<void> {
   // An agent that was just killed does not answer yet.
   const readStates = () => lab.states('head').catch(() => ['nobody answers']);
   const states = await lab.poll(readStates, (seen) => seen.join() === ALIVE.join(), SETTLE_SECONDS);
   if (states.join() !== ALIVE.join()) throw new Error(`the members did not all become alive: ${states.join(', ')}`);
-  await untilAgentsAnswer(lab, MACHINES.length);
 }

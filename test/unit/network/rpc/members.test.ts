@@ -46,7 +46,7 @@ async function member(operations: Partial<HostOps>) {
     sockets.push(socket);
     return socket;
   };
-  const client = new MemberClient({ connectTcp, nameOf: () => 'n1' });
+  const client = new MemberClient({ connectTcp, nameOf: () => 'n1', restartMs: 500 });
   return { calls, client, server, sockets };
 }
 

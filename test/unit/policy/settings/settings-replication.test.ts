@@ -58,6 +58,17 @@ class Cluster {
     return settings;
   }
 
+  replicationOf(name: string): SettingsReplication {
+    return this.#machines.get(name).replication;
+  }
+
+  /** Lets ten seconds pass, and returns what `read` gave at the moment when the promise resolved. */
+  async after<T>(promise: Promise<T>, read = (value: T): unknown => value): Promise<unknown> {
+    const result = promise.then(read);
+    await this.clock.passGently(10_000);
+    return await result;
+  }
+
   off(name: string): void {
     this.#machines.get(name)?.replication[Symbol.dispose]();
     this.#machines.delete(name);
@@ -83,6 +94,33 @@ test('a diskless node gets its settings back after a reboot', async (t) => {
   await cluster.clock.passGently(5000);
   t.deepEqual(again.stored(), { block: true, speed: 900 });
   t.deepEqual(cluster.events, ['n1 settings.back: settings of this machine came back from head0: block, speed']);
+});
+
+test("a rebooted node's callers wait until its settings are back, but not for a silent holder", async (t) => {
+  for (const silent of [[], ['n2']]) {
+    const cluster = new Cluster(t);
+    cluster.timeoutMs = 60_000;
+    for (const name of ['head0', 'n2']) cluster.boot(name);
+    cluster.boot('n1').set({ block: true });
+    await cluster.clock.passGently(5000);
+    for (const name of silent) cluster.silent.add(name);
+    const again = cluster.boot('n1');
+    t.deepEqual(await cluster.after(cluster.replicationOf('n1').untilRestored(), () => again.stored()), {
+      block: true,
+    });
+  }
+});
+
+test('a change counts as saved on a head, and on a node once a holder has it', async (t) => {
+  const cluster = new Cluster(t);
+  const settings = cluster.boot('n1');
+  const isSaved = (speed: number) => (settings.set({ speed }), cluster.after(cluster.replicationOf('n1').isSaved()));
+  t.false(await isSaved(901));
+  cluster.boot('head0');
+  t.true(await isSaved(902));
+  cluster.silent.add('head0');
+  t.false(await isSaved(903));
+  t.true(await cluster.replicationOf('head0').isSaved());
 });
 
 test('every holder has the last change of a node that is switched off right after it', async (t) => {
