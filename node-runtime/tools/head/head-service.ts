@@ -194,7 +194,8 @@ function daemon(): HeadService {
     kind: 'daemon',
     install: async () => [],
     state: async () => ({ isEnabled: true, isStarted: agent.isActive() }),
-    isComing: async () => agent.isActive(),
+    // With hidepid, other users cannot see the loop.
+    isComing: async () => agent.isActive() || existsSync(PATHS.agentSocket),
     isInstalled: () => true,
     isMasked: () => false,
     enable: async () => {},
