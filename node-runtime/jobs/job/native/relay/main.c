@@ -27,6 +27,16 @@ enum { POLL_LOCAL, POLL_INNER, POLL_CONTROL, POLL_OVERLAY, POLL_PAIRS, TICK_MS =
 
 static struct pair *pairs;
 static int pair_count;
+static struct pollfd *fds; /* always has room for all pairs */
+
+static int reserve_poll_entries(int pair_total)
+{
+	struct pollfd *resized = realloc(fds, (POLL_PAIRS + 2 * (size_t)pair_total) * sizeof *fds);
+	if (resized == NULL)
+		return -1;
+	fds = resized;
+	return 0;
+}
 
 static struct pair *accept_one(int listener)
 {
@@ -34,6 +44,10 @@ static struct pair *accept_one(int listener)
 	struct ucred peer = { .uid = (uid_t)-1 };
 	socklen_t size = sizeof from, peer_size = sizeof peer;
 	int fd = accept4(listener, (struct sockaddr *)&from, &size, SOCK_CLOEXEC | SOCK_NONBLOCK);
+	if (fd >= 0 && reserve_poll_entries(pair_count + 1) < 0) {
+		close(fd);
+		return NULL;
+	}
 	struct pair *pair = fd < 0 ? NULL : pair_new(fd, monotonic_ms());
 	if (pair == NULL)
 		return NULL;
@@ -131,12 +145,8 @@ static void sweep(void)
 
 static void serve(int local, int inner, int ctl)
 {
-	struct pollfd *fds = NULL;
 	int control_client = -1; /* the agent's connection, whose request may arrive later */
 	for (;;) {
-		struct pollfd *larger = realloc(fds, (POLL_PAIRS + 2 * (size_t)pair_count) * sizeof *fds);
-		if (larger != NULL)
-			fds = larger;
 		nfds_t count = POLL_PAIRS;
 		fds[POLL_LOCAL] = (struct pollfd){ .fd = local, .events = POLLIN };
 		fds[POLL_INNER] = (struct pollfd){ .fd = inner, .events = POLLIN };
@@ -187,7 +197,7 @@ int main(void)
 		return 1;
 	}
 	int local = unix_listen(RELAY_SOCKET, 0666), ctl = unix_listen(RUN_DIR "/relay.ctl", 0600);
-	if (local < 0 || ctl < 0) {
+	if (local < 0 || ctl < 0 || reserve_poll_entries(0) < 0) {
 		perror("relay: " RELAY_SOCKET);
 		return 1;
 	}
