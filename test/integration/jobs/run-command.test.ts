@@ -139,6 +139,14 @@ test.serial('plumpos.config.json supplies defaults that flags and the environmen
   }
 });
 
+test.serial('run refuses an option that is too long, and does not start the job without it', async (t) => {
+  for (const command of ['run', 'run --detach']) {
+    const { status, stderr } = await rig.sh(`plumpos ${command} --not ${'n1,'.repeat(2000)}n2 true`);
+    t.is(status, 125);
+    t.regex(stderr, /the value of an option is too long/);
+  }
+});
+
 test.serial('the openMosix command names accept their original arguments', async (t) => {
   for (const name of ['mosrun', 'runon', 'runhome', 'nomig', 'cpujob', 'iojob', 'nodecay', 'slowdecay', 'fastdecay'])
     symlinkSync('plumpos', path.join(rig.programs, name));

@@ -78,11 +78,19 @@ static void add_args(struct text *request, const char *key, char **args)
 	}
 }
 
+static int report_lost_options(void)
+{
+	fprintf(stderr, "plumpos: the value of an option is too long, or there is not enough memory\n");
+	return 125;
+}
+
 /* Removes our variable from the environment and returns its value. */
 static char *take_options(void)
 {
 	const char *set = getenv(ENVIRONMENT);
 	char *options = set == NULL ? NULL : strdup(set);
+	if (set != NULL && options == NULL)
+		exit(report_lost_options());
 	unsetenv(ENVIRONMENT);
 	return options;
 }
@@ -243,7 +251,7 @@ static int resume(char **args)
 		return tools_exec("help", (char *[]){ "help", "resume", NULL });
 	struct starter pending = { options.detach ? starter_detach(125) : -1, &local };
 	struct job job = { .on_wait = starter_release, .context = &pending };
-	status = ask_run(&options.request, &job, 1);
+	status = options.request.failed ? report_lost_options() : ask_run(&options.request, &job, 1);
 	if (status == ASK_NO_AGENT)
 		status = no_agent();
 	if (status == 0)
@@ -280,11 +288,15 @@ static int start(const char *command, char **args)
 		text_record(&options.request, "inner=1");
 	int starter = options.detach ? starter_detach(125) : -1;
 	text_record(&line, "%d %d %d", starter, options.tty, strcmp(command, "sh") == 0);
-	line.bytes[--line.length] = '\n';
+	if (!line.failed)
+		line.bytes[--line.length] = '\n';
 	for (size_t i = 0; i < options.request.length; i++)
 		text_add(&line, options.request.bytes[i] == 0 ? "\n" : &options.request.bytes[i], 1);
 	text_add(&line, "", 1);
-	setenv(ENVIRONMENT, line.bytes, 1);
+	if (options.request.failed || line.failed || setenv(ENVIRONMENT, line.bytes, 1) < 0) {
+		starter_notify(starter, report_lost_options());
+		return 125;
+	}
 	execv("/proc/self/exe", options.program);
 	/* the exec failed (too many arguments), so keep the current argv */
 	return run_deputy(take_options(), options.program);
