@@ -34,8 +34,9 @@ static _Noreturn void execute(char **command, const char *search)
 {
 	char **env = environ, *path = NULL, *only_path[] = { NULL, NULL };
 	/* The program is searched in srun's own PATH, whatever --export leaves, and then in the working directory. */
-	if (asprintf(&path, "PATH=%s:.", search) >= 0)
-		only_path[0] = path;
+	if (asprintf(&path, "PATH=%s:.", search) < 0)
+		fail("there is not enough memory");
+	only_path[0] = path;
 	environ = only_path;
 	execvpe(command[0], command, env);
 	int error = errno;
@@ -90,6 +91,8 @@ void tasks_start(const struct options *options, const struct step_record *step)
 {
 	const char *path = getenv("PATH");
 	char *search = strdup(path == NULL ? "/usr/local/bin:/usr/bin:/bin" : path);
+	if (search == NULL)
+		fail("there is not enough memory");
 	getrlimit(RLIMIT_NOFILE, &open_files);
 	setrlimit(RLIMIT_NOFILE, &(struct rlimit){ open_files.rlim_max, open_files.rlim_max });
 	task_count = step->tasks;
@@ -101,7 +104,7 @@ void tasks_start(const struct options *options, const struct step_record *step)
 	variables_for_step(options, step);
 	mpi_open(options, step->cpus);
 	for (int rank = 0; rank < task_count; rank++)
-		start_task(options, rank, search == NULL ? "" : search);
+		start_task(options, rank, search);
 	free(search);
 }
 
