@@ -18,7 +18,8 @@ void text_add(struct text *text, const char *bytes, size_t length)
 		text->bytes = larger;
 		text->capacity = capacity;
 	}
-	memcpy(text->bytes + text->length, bytes, length);
+	if (length > 0) /* an empty text has no buffer */
+		memcpy(text->bytes + text->length, bytes, length);
 	text->length += length;
 }
 

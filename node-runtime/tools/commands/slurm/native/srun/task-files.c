@@ -99,7 +99,7 @@ static char *expand(const char *pattern, const char *directory, int step, int ra
 
 static void make_parents(char *path)
 {
-	for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
+	for (char *slash = strchr(path + (*path == '/'), '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
 		*slash = 0;
 		mkdir(path, 0777);
 		*slash = '/';
