@@ -16,6 +16,8 @@ const SPEC = `early=1 netns=/n root=/r uid=1000 gid=1000 group=4 group=5 pid=77 
   rlimit=1:18446744073709551615:1 ignore=8000 fd=0:pipe fd=1:same:0 fd=2:file:1:0:/x tty=24:80:00
   mount=bind\t/\t/\tro\t cwd=/ host=h socket=/s arg=a arg=b env=A=1 `.replace(/[ \n]+/g, '\0');
 
+const RELAY_FRAMES = `\x03\0\0\0abc\0\x01\0\0${'x'.repeat(256)}\0\0\0\0`;
+
 /** Strings have one byte per character. */
 export const CORPUS: Readonly<Record<string, readonly (string | Buffer)[]>> = {
   stream: [
@@ -33,6 +35,11 @@ export const CORPUS: Readonly<Record<string, readonly (string | Buffer)[]>> = {
     'ab token\x001000 token wait\n',
     'ab token\x001000 token over 7 it is\n',
     'ab 3 token\x00fd00::1 3 token /s/ock\n',
+  ],
+  relay: [
+    ...['\x00', '\x02', '\xfc', '\x01+\n', '\x0b+\n'].map((start) => start + RELAY_FRAMES),
+    '\x01-\n',
+    `\xfd${'+'.repeat(600)}`,
   ],
   lock: [
     'lock:\t1: FLOCK  ADVISORY  WRITE 359 00:13:11691 0 EOF\n',
@@ -61,8 +68,39 @@ export const CORPUS: Readonly<Record<string, readonly (string | Buffer)[]>> = {
     'sh\0-c\0ls',
     'run\0--no',
   ],
+  'log-gate': [
+    'C\0C\x01O\0M\x20\x01\0\0\0\0\0\0\0M\x21\x01\0\0\0\0\0\0\0X\0O\0',
+    'C\0O\0T\0O\0C\x01E\x01X\x01O\0M\x0cabc',
+  ],
   makeflags: ['-j2 --jobserver-auth=fifo:tokens -k'],
 };
 
 /** The targets of test/fixtures/fuzz/mfs. */
 export const MFS_CORPUS: typeof CORPUS = { 'mfs-client': MFS_ANSWERS };
+
+/** The targets of test/fixtures/fuzz/srun. */
+export const SRUN_CORPUS: typeof CORPUS = {
+  'srun-options': [
+    '-n2 -c 1 -lK=0 -t 1-2:03:04 -W 5 -N1 -w n1 -o out --gres=gpu:0 --tres-per-task=cpu=2 --cpu-bind=q ls -l',
+    `--export=A,"B=1,2",C='x' --time=1:30 --ntasks-per-node 2 --exclusive -E -G none env`,
+    '--jobid=7 a : b',
+    '--help',
+  ].map((line) => line.replaceAll(' ', '\0')),
+  'srun-pattern': [
+    'logs/%x-%A_%a.%4j.%J.%s%t%n%b%N%u%%%q%',
+    '/a\\%j\0dir',
+    'out%99t\0dir',
+    'none',
+    'all',
+    '0',
+    '1',
+    '',
+    '\\',
+    'a\0',
+  ],
+  'srun-pmi': [
+    'cmd=init pmi_version=1\ncmd=get_maxes\ncmd=get_appnum\ncmd=get_universe_size\ncmd=get_my_kvsname\ncmd=finalize\n',
+    'cmd=put key=a value=b\ncmd=barrier_in\n\0cmd=barrier_in\ncmd=get key=a\ncmd=get k\0cmd=abort exitcode=3\n\0ey=c\n',
+    `cmd=put key=${'k'.repeat(100)} value=${'v'.repeat(1100)}\n${'x'.repeat(2100)}`,
+  ],
+};
