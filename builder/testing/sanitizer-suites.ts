@@ -3,11 +3,14 @@ import { IMAGE_PROGRAMS, isLibrary } from '../steps/programs/c-programs.ts';
 import type { Suite } from './kinds.ts';
 
 /** The libraries and the probe work only inside or under CRIU, and the lab's agent is always sanitized in its test. */
-const PROGRAMS = IMAGE_PROGRAMS.filter((name) => !isLibrary(name) && name !== 'criu-probe' && name !== 'lab-agent');
+const PROGRAMS = [
+  ...IMAGE_PROGRAMS.filter((name) => !isLibrary(name) && name !== 'criu-probe' && name !== 'lab-agent'),
+  'srun',
+];
 
 /** job-rewind, job-services and job-stream always run with the sanitizers. */
 const JOB_TESTS = 'job-{descriptors,home-needs,lifetime,stdio,terminal,verbs}';
-const OTHER_TESTS = '{cant-move,freeze,homefs,mfs,queue,relay,rsh,run-at-home,speed,stopped-tasks}';
+const OTHER_TESTS = '{cant-move,freeze,homefs,log-gate,mfs,queue,relay,rsh,run-at-home,speed,srun,stopped-tasks}';
 
 function suite(programs: readonly string[], ...globs: string[]): Suite {
   const files = globs.map((glob) => `test/${glob}.test.ts`);
