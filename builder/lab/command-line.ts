@@ -7,7 +7,7 @@ import type { Share, VmSpec, VmTools } from './types.ts';
 export const FD = { qmp: 3, channel: 4, variables: 5, initrd: 6 } as const;
 
 /** Linux keeps 2,048 pages ready for the command channel's device, which a real PC lacks. A VM gets them on top. */
-const CHANNEL_MB = 8;
+export const CHANNEL_MB = 8;
 
 const fdPath = (fd: number) => `/proc/self/fd/${fd}`;
 

@@ -1,5 +1,6 @@
 // The combinations of firmware, medium and addressing that test/boot and the part `lockdown` do not boot.
 import test from 'ava';
+import { CHANNEL_MB } from '#builder/lab/command-line.ts';
 import { testBootPath } from '../../helpers/builder/boot-matrix.ts';
 import { withBoot } from '../../helpers/builder/boots.ts';
 import { screenWith } from '../../helpers/builder/node-screen.ts';
@@ -46,7 +47,7 @@ test('a node copied to RAM runs without its CD, leaves the cluster and obeys the
 });
 
 test('a PC with too little RAM says so', async (t) => {
-  await withBoot(t, { memoryMB: 112 }, async ({ boot: { vm, watch } }) => {
+  await withBoot(t, { memoryMB: 112 - CHANNEL_MB }, async ({ boot: { vm, watch } }) => {
     await t.throwsAsync(watch.until('ready', late()), { message: /too little RAM/ });
     const screen = await screenWith(vm, /The machine reboots in 120 s/);
     t.regex(screen, /too little RAM[\s\S]*needs a machine with at least/);

@@ -2,6 +2,7 @@
 import { cp, mkdtempDisposable, readFile, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import test from 'ava';
+import { CHANNEL_MB } from '#builder/lab/command-line.ts';
 import { largeTmp } from '#builder/host/large-tmp.ts';
 import { type BootRequest, bootSpec } from '#builder/lab/boot-request.ts';
 import { BootWatch } from '#builder/lab/boot-watch.ts';
@@ -34,7 +35,7 @@ test('a Pentium with the minimum RAM and an ISA card joins from a CD', async (t)
 });
 
 test('a Pentium with too little RAM says so', async (t) => {
-  await withBoot(t, { ...PENTIUM, memoryMB: 32 }, async ({ boot }) => {
+  await withBoot(t, { ...PENTIUM, memoryMB: 32 - CHANNEL_MB }, async ({ boot }) => {
     await t.throwsAsync(boot.watch.until('ready', late()), { message: /too little RAM/ });
   });
 });

@@ -1,5 +1,6 @@
 # Prints the hardware report. The initrd and the running node both use it, so it needs only busybox, /proc and /sys.
 # It reads no serial number. docs/reference/security.md has the rules for the kernel's messages.
+# shellcheck shell=dash
 
 # rows LABEL: prints its input with the label before the first line, or "none".
 rows() {
@@ -43,7 +44,7 @@ pci_class() {
 
 pci_devices() {
 	for device in /sys/bus/pci/devices/*; do
-		read -r class <"$device/class" && read -r vendor <"$device/vendor" && read -r product <"$device/device" || continue
+		{ read -r class <"$device/class" && read -r vendor <"$device/vendor" && read -r product <"$device/device"; } || continue
 		kind=$(pci_class "$class")
 		driver=$(driver_of "$device")
 		# A node needs no driver for the other kinds.
