@@ -315,6 +315,8 @@ export class Home implements Disposable {
         const job = isLate ? known : this.#hosted(sender, ref);
         staleCopies.copyEnded(job, { member: sender, generation: ref.generation }, exit);
         if (isLate && exit.text !== undefined) await table.update(job);
+        // The host removes the guest after this answer, so the offer of a lane must reach it first.
+        if (isLate && job.staleCopies.every(({ member }) => member === sender)) await staleCopies.reap(job);
         await ending.end(job, {
           status: exit.text === undefined ? undefined : SIGKILL_STATUS,
           text: exit.text === undefined ? '' : `${exit.text} on ${liveness.name(sender)}`,

@@ -93,10 +93,16 @@ export class HostWatch implements JobHook {
     if (this.#polling.has(member)) return;
     this.#polling.add(member);
     const polledAt = this.#home.clock.now();
+    const knownBefore = this.#copiesOn(member);
     try {
       const views = await this.#home.host(member).list();
       this.#polled.add(member);
       this.#compare(member, views, polledAt);
+      // A copy may have been discarded while the answer was on its way.
+      const known = new Set([...knownBefore, ...this.#copiesOn(member)]);
+      for (const view of views)
+        if (view.ref.home === this.#home.self && !known.has(`${view.ref.id} ${view.ref.generation}`))
+          void this.#discardStray(member, view);
     } catch {
       void this.#ping(member);
     } finally {
@@ -131,7 +137,7 @@ export class HostWatch implements JobHook {
   }
 
   #compare(member: string, views: readonly GuestView[], polledAt: number): void {
-    const { table, self } = this.#home;
+    const { table } = this.#home;
     const byId = Map.groupBy(views, ({ ref }) => ref.id);
     for (const job of table.all()) {
       if (job.host !== member || !this.#isSettled(job, polledAt)) continue;
@@ -141,8 +147,6 @@ export class HostWatch implements JobHook {
       this.#checkGuest(job, view, before);
       if (view?.state === 'running') for (const hook of this.#home.hooks) hook.reported?.(job, view);
     }
-    for (const view of views)
-      if (view.ref.home === self && this.#isStray(member, view)) void this.#discardStray(member, view);
   }
 
   #isSettled(job: Job, polledAt: number): boolean {
@@ -181,13 +185,15 @@ export class HostWatch implements JobHook {
     void ended.catch((error: unknown) => this.#home.event('job.trouble', messageOf(error)));
   }
 
-  #isStray(member: string, { ref }: GuestView): boolean {
-    const job = this.#home.table.get(ref.id);
-    if (job === undefined) return true;
-    const current = !hasEnded(job) && job.host === member && job.generation === ref.generation;
-    const coming = comingCopies(job).some(({ to, generation }) => to === member && generation === ref.generation);
-    const stale = job.staleCopies.some((copy) => copy.member === member && copy.generation === ref.generation);
-    return !current && !coming && !stale;
+  /** Returns the ID and generation of each current, coming and stale copy that the table has on a member. */
+  #copiesOn(member: string): Set<string> {
+    const copies = new Set<string>();
+    for (const job of this.#home.table.all()) {
+      if (!hasEnded(job) && job.host === member) copies.add(`${job.id} ${job.generation}`);
+      for (const copy of comingCopies(job)) if (copy.to === member) copies.add(`${job.id} ${copy.generation}`);
+      for (const copy of job.staleCopies) if (copy.member === member) copies.add(`${job.id} ${copy.generation}`);
+    }
+    return copies;
   }
 
   async #discardStray(member: string, { ref }: GuestView): Promise<void> {
