@@ -245,6 +245,8 @@ export class Mover {
       lock.migration = { steps, from: job.host };
       const isUrgent = () => lock.isUrgent || (given !== undefined && isUrgentReason(given.why));
       const report = await moveJob(this.#home, job, to, { steps, reservationId: given?.reservationId, isUrgent });
+      // The event's observers must see the job on its target.
+      lock.migration = undefined;
       this.reports.push(report);
       if (this.reports.length > MAX_WAITING) this.reports.shift();
       const text = `job ${report.pid} moved from ${report.from} to ${report.to}`;
