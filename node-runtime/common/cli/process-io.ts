@@ -6,6 +6,10 @@ const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 /** The other signals that a caller may ignore and that would end or suspend this process. */
 const OTHER_SIGNALS = ['SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGALRM', 'SIGTSTP'] as const;
 
+const stopped = new AbortController();
+/** Aborts together with the `signal` of {@link processIo}. It serves waits that have no {@link Io}. */
+export const PROCESS_STOPPED = stopped.signal;
+
 /**
  * Returns the {@link Io} of this process. The first signal aborts `signal`, and a second one exits at once. A signal
  * that the caller ignores does nothing.
@@ -19,6 +23,7 @@ export function processIo(): Io {
       if (isIgnored) return;
       if (stop.signal.aborted) process.exit(130);
       stop.abort(new Error(`stopped by ${name}`));
+      stopped.abort(stop.signal.reason);
     });
   }
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {

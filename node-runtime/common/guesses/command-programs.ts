@@ -11,11 +11,16 @@ export interface ProgramWord {
   readonly role: 'command' | 'script' | 'argument';
 }
 
+/** Covers here-documents, the list of a loop, and the words of -q, which need not be valid shell text. */
+function splitByPatterns(command: string): string[][] {
+  const simpleCommands = command.replace(/[<>]+&?\s*[^\s;&|()]+/g, ' ').split(/[;&|()`\n]/);
+  return simpleCommands.map((simple) => simple.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []);
+}
+
 /** Options, assignments and the targets of redirections are left out. */
 export function programWords(command: string): ProgramWord[] {
-  const calls = callsIn(command)?.map(({ name, args }) => [name, ...args].map(({ text }) => text));
-  // With -q, the words of a command need not be valid shell text.
-  return (calls ?? [command.split(' ')]).flatMap((quoted) => {
+  const calls = callsIn(command)?.map(({ name, args }) => [name, ...args].map(({ text }) => text)) ?? [];
+  return [...calls, ...splitByPatterns(command)].flatMap((quoted) => {
     const words = quoted.map((word) => word.replace(/["']/g, '')).filter((word) => !/^(?:-|\w+=)/.test(word));
     return words.map((word, index): ProgramWord => {
       const isScript = SCRIPT_NAME.test(word) || INTERPRETER.test(words[index - 1] ?? '');

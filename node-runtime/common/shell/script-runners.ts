@@ -202,9 +202,11 @@ function otherProgram(program: string, args: Words, reader: Reader): void {
   if (isComputed && option >= 0 && has(script, /\s/)) unknown('a program with -c', script, reader);
   mayBeRunner(program, args, reader);
   for (const [at, word] of args.entries()) {
+    // A command may have thousands of arguments, so the rest is copied only for these two.
+    if (DISTINCT_RUNNER.test(word.value)) mayBeRunner(word.value, args.slice(at + 1), reader);
+    if (!isShell(programOf(word))) continue;
     const rest = shellArguments(args.slice(at + 1));
-    mayBeRunner(word.value, args.slice(at + 1), reader);
-    if (!isShell(programOf(word)) || !has(optionsOf(rest, 'oO'), COMMAND_OPTION)) continue;
+    if (!has(optionsOf(rest, 'oO'), COMMAND_OPTION)) continue;
     // A single word may also be a file, as in `grep sh -c dir/{}`, which quoting would spoil.
     const operand = operandsOf(rest, 'oO').slice(0, 1);
     if (has(operand, /\s/)) readCommand([word, ...rest], reader);

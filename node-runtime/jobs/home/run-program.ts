@@ -49,8 +49,6 @@ export interface RunDeps {
   readonly capture?: { readonly parent: number; readonly limits: JobSpec['rlimits'] };
 }
 
-/** The 32-bit image lacks the NAT for a job's own network, so its own jobs stay on it. */
-
 /** The caller's identity and working directory come from the kernel. Only the options come from the request. */
 export async function runProgram(
   deps: RunDeps,
@@ -66,6 +64,7 @@ export async function runProgram(
   const { followed, unfollowed, ...files } = await deps.files.of(caller.user, cwd);
   const own = request.hasOwnHostName ? ownHostName(deps.hostName, newToken()) : undefined;
   const mounts = own === undefined ? files.mounts : [...files.mounts, own.hosts];
+  // The 32-bit image lacks the NAT for a job's own network, so its own jobs stay on it.
   const isSmallHome = deps.members.some((member) => member.self && is32Bit(member));
   const where = typeof request.where === 'string' ? request.where : request.where.map((name) => overlayOf(deps, name));
   const mask = maskFor(deps, where, request);

@@ -30,7 +30,7 @@ const MAX_MISSED = 2;
 const LIVENESS_TIMEOUT_MS = 90_000;
 
 /** A member's kernel refuses connections while its agent restarts. The member is still listed as alive then. */
-const RESTART = { timeoutMs: 10_000, retryMs: 200 } as const;
+const RESTART = { timeoutMs: 10_000, retryMs: 200, rememberedMs: 60_000 } as const;
 
 /** Each boot of a member brings a new address. */
 const MAX_STUBS = 4096;
@@ -140,7 +140,6 @@ export class MemberClient implements Disposable {
       for (let mayRetry = true; ; ) {
         const connection = this.#connection(member);
         const { proven } = connection;
-        if (proven) this.#refusingSince.delete(member);
         sent = connection.send(name, args);
         try {
           return await sent.response;
@@ -150,6 +149,8 @@ export class MemberClient implements Disposable {
           else if (mayRetry && proven && !(error instanceof PlumpError)) mayRetry = false;
           else isAborted = true;
           if (isAborted || this.#disposed) throw this.#unreachable(member, error);
+        } finally {
+          if (connection.proven) this.#refusingSince.delete(member);
         }
       }
     } finally {
@@ -160,7 +161,9 @@ export class MemberClient implements Disposable {
 
   #isRestarting(member: string, error: unknown): boolean {
     if ((error as NodeJS.ErrnoException).code !== 'ECONNREFUSED') return false;
-    const since = this.#refusingSince.get(member) ?? performance.now();
+    const known = this.#refusingSince.get(member) ?? Number.NEGATIVE_INFINITY;
+    // The member may have returned and stopped again without a call in between.
+    const since = performance.now() - known < RESTART.rememberedMs ? known : performance.now();
     if (this.#refusingSince.size >= MAX_STUBS) this.#refusingSince.clear();
     this.#refusingSince.set(member, since);
     return performance.now() < since + (this.#deps.restartMs ?? RESTART.timeoutMs);

@@ -5,6 +5,7 @@ import { PlumpError } from '../../common/base/errors.ts';
 import { pollUntil } from '../../common/base/poll-until.ts';
 import { C_CONSTANTS } from '../../common/model/c-constants.ts';
 import { PATHS } from '../../common/model/paths.ts';
+import { PROCESS_STOPPED } from '../../common/cli/process-io.ts';
 
 const RETRY_DELAY_MS = 200;
 const NOTICE_AFTER_MS = 3000;
@@ -39,7 +40,9 @@ export async function retryWhileAgentStarts<T>(
       return undefined;
     }
   };
-  const polling = { clock, intervalMs: RETRY_DELAY_MS, timeoutMs: START_TIMEOUT_MS, signal };
+  // A request that the user has interrupted must not be carried out later.
+  const stop = AbortSignal.any([PROCESS_STOPPED, ...(signal ? [signal] : [])]);
+  const polling = { clock, intervalMs: RETRY_DELAY_MS, timeoutMs: START_TIMEOUT_MS, signal: stop };
   const result = await pollUntil(attempt, polling).finally(() => notice?.[Symbol.dispose]());
   if (result !== undefined) return result.answer;
   throw new PlumpError('PLUMP_NO_AGENT', `the PlumpOS agent has not started within ${START_TIMEOUT_MS / 1000} s`, {

@@ -10,6 +10,7 @@ import { HEAD_TREE } from './head-tree.ts';
 import { isEdited, isMasked, writeUnit } from './unit-file.ts';
 import { systemClock } from '../../common/base/clock.ts';
 import { pollUntil } from '../../common/base/poll-until.ts';
+import { readText } from '../../system/linux/files/read-text.ts';
 
 const UNITS = '/etc/systemd/system';
 const WANTS = '/etc/systemd/system/multi-user.target.wants';
@@ -194,8 +195,7 @@ function daemon(): HeadService {
     kind: 'daemon',
     install: async () => [],
     state: async () => ({ isEnabled: true, isStarted: agent.isActive() }),
-    // With hidepid, other users cannot see the loop.
-    isComing: async () => agent.isActive() || existsSync(PATHS.agentSocket),
+    isComing: async () => agent.isActive() || (existsSync(PATHS.agentSocket) && agent.isHidden()),
     isInstalled: () => true,
     isMasked: () => false,
     enable: async () => {},
@@ -214,6 +214,16 @@ function restartLoop(name: string, command: readonly string[]) {
   const file = path.join(PATHS.run, `${name}.pid`);
   return {
     isActive: () => runningLoop(file) !== undefined,
+    /** With hidepid, other users cannot see the loop, but they learn that its PID exists. */
+    isHidden() {
+      const pid = Number(readText(file));
+      try {
+        process.kill(pid, 0);
+        return false;
+      } catch (error) {
+        return (error as NodeJS.ErrnoException).code === 'EPERM' && readText(`/proc/${pid}/cmdline`) === '';
+      }
+    },
     start() {
       const log = openSync(path.join(PATHS.run, `${name}.log`), 'a', 0o600);
       const text = `trap 'kill $child; wait $child; exit' TERM; while :; do "$@" & child=$!; wait $child; sleep 1; done`;

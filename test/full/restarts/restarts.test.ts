@@ -28,6 +28,26 @@ test.serial('a restarted agent knows the other members at once', async (t) => {
     t.is(await sh(`sudo systemctl restart plumpos; ${command}`), 'done');
 });
 
+test.serial('a command that is interrupted while it waits for the agent is not carried out', async (t) => {
+  const drop = '/run/systemd/system/plumpos.service.d';
+  const slow = `mkdir -p ${drop}; printf '[Service]\\nExecStartPre=/bin/sh -c "until [ -e /run/go ]; do sleep 0.1; done"\\n' >${drop}/slow.conf`;
+  await lab.on(
+    'head',
+    'sh',
+    '-c',
+    `${slow}; systemctl daemon-reload; systemctl stop plumpos; systemctl start --no-block plumpos`,
+  );
+  t.teardown(() => lab.on('head', 'sh', '-c', `touch /run/go; rm -r ${drop}; systemctl daemon-reload; plumpos ps`));
+  t.like(await sh.try('timeout --preserve-status -k 30 -s INT 3 plumpos ps'), { status: 130, stdout: '' });
+});
+
+test.serial("a call waits for each restart of another member's agent", async (t) => {
+  for (const pauseSeconds of [0, 11]) {
+    await lab.on('n2', 'sh', '-c', `sleep ${pauseSeconds}; ${killAgent(false)}`);
+    t.like(await sh.try('sudo plumpos ctl --on n2 nostay'), { status: 0 });
+  }
+});
+
 test.serial('a node that is listed as alive answers, although its agent has just been killed', async (t) => {
   await lab.on('n1', 'sh', '-c', killAgent(false));
   t.is(await sh('plumpos run --on n1 echo done'), 'done');

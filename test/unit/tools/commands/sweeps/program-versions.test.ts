@@ -26,6 +26,8 @@ test('programs and scripts are watched, and data and outputs are not', (t) => {
     ['sh -e ~/job {} | python3 -W ignore ~/fit.py', 'job fit.py'],
     [`nice -n 5 sh -c 'sim "$1" | awk -f ~/job' sh {}`, 'sim'],
     ['sim f(x) {}', 'sim'],
+    ['for s in ~/sim ~/fit.py; do $s {}; done', 'sim fit.py'],
+    ['bash <<E\nsim {}\nE', 'sim'],
     ['{} ~/missing.sh', ''],
   ] as const) {
     const programs = programsOf(command, { HOME: directory, PATH: directory });
