@@ -103,6 +103,7 @@ export class GuestWatch implements Disposable {
     const { state } = guest.record;
     guest.retrySave();
     this.#restrainOrphan(guest);
+    if (this.#watches.has(guest)) guest.cgroup.releaseDyingTasks();
     if (this.#wasEnded(guest)) this.#runExclusive(guest, () => this.#remove(guest));
     else if (state === 'running' && !guest.cgroup.populated) this.#runExclusive(guest, () => this.#ended(guest));
     else if (state === 'running' && this.#deps.hasLostFiles?.(guest) === true) {

@@ -1,6 +1,6 @@
 // Declares the tests of real applications. Each compares a result with that of a plain run on the head.
 import test from 'ava';
-import { installPrograms, packedPrograms } from '../lab/example-programs.ts';
+import { installPrograms, packedCondaPrograms, packedPrograms } from '../lab/example-programs.ts';
 import { upForJobs } from '../lab/jobs-room.ts';
 import { untilAllCanMigrate } from '../lab/lab-fixtures.ts';
 import { CAN_RUN_NATIVE, LabUnderTest } from '../lab/lab.ts';
@@ -38,6 +38,8 @@ async function startLab(lab: LabUnderTest, applications: readonly Application[])
     upForJobs(lab, NODES, '--native'),
   ]);
   await installPrograms(lab, programs);
+  const conda = applications.flatMap(({ condaPackages = [] }) => condaPackages);
+  if (conda.length > 0) await installPrograms(lab, await packedCondaPrograms(conda));
   for (const script of new Set(applications.flatMap(({ configure }) => configure ?? [])))
     await lab.on('head', 'sh', '-ec', script);
   await untilAllCanMigrate(lab);

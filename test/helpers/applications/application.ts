@@ -17,6 +17,8 @@ export interface Application {
   /** What it computes, for the manual. */
   readonly work: string;
   readonly packages: readonly string[];
+  /** Packages of conda-forge, which are installed in /opt/conda. */
+  readonly condaPackages?: readonly string[];
   /** Root runs this in place of the packages' install scripts. */
   readonly configure?: string;
   readonly files?: Readonly<Record<string, string>>;

@@ -34,6 +34,14 @@ const SANDBOXED = `import hashlib, os
 for round in range(int(os.environ['N'])):
     print(hashlib.pbkdf2_hmac('sha256', os.environ['I'].encode(), bytes(round), 600_000).hex(), flush=True)`;
 
+const CONTAINED = `for round in $(seq $N); do seq $I$round 900000 | sort | sha256sum; done; cat /name`;
+
+const SIF_IMAGE = `[ -e ../image.sif ] || {
+  mkdir -p tree/bin; cp /usr/bin/busybox tree/bin; echo container >tree/name
+  for name in sh seq sort sha256sum cat; do ln -s busybox tree/bin/$name; done
+  apptainer -q build ../image.sif tree
+}`;
+
 export const TOOLS: readonly Application[] = [
   {
     name: 'Java',
@@ -83,6 +91,19 @@ export const TOOLS: readonly Application[] = [
     files: { 'keys.py': SANDBOXED },
     // A native lab cannot mount another /proc.
     command: 'bwrap --unshare-all --ro-bind / / --dev /dev python3 keys.py',
+    isReady: HAS_OUTPUT,
+    cannotMove: { kinds: ['user-namespace'], summary: 'a nested user namespace' },
+    cannotCapture: { kinds: ['no-new-privs'], summary: '`no_new_privs`' },
+  },
+  {
+    name: 'Apptainer',
+    work: 'BusyBox from a SIF image',
+    packages: ['busybox-static'],
+    condaPackages: ['apptainer=1.4.5'],
+    configure: 'touch /etc/resolv.conf; cd /opt/conda/bin; ln -sf $PWD/apptainer $PWD/*squashf* /usr/local/bin',
+    files: { 'sums.sh': CONTAINED },
+    prepare: SIF_IMAGE,
+    command: 'apptainer -q exec ../image.sif sh sums.sh',
     isReady: HAS_OUTPUT,
     cannotMove: { kinds: ['user-namespace'], summary: 'a nested user namespace' },
     cannotCapture: { kinds: ['no-new-privs'], summary: '`no_new_privs`' },

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { execa } from 'execa';
 import { unpackDebs } from '#builder/host/apt/unpack-deb.ts';
 import { HEAD_PACKAGES } from '#builder/lab/head/packages.ts';
-import { openSupplies, resolveOnce } from '#builder/lab/supplies.ts';
+import { type LabSupplies, openSupplies, resolveOnce } from '#builder/lab/supplies.ts';
 import type { LabUnderTest } from './lab.ts';
 
 const PACKAGES = ['povray', 'povray-includes', 'netpbm', 'flac', 'openmpi-bin', 'libopenmpi-dev'];
@@ -38,12 +38,29 @@ export async function packedPrograms(
     const root = path.join(out, 'root');
     await unpackDebs(await supplies.apt.fetch(needed), root, UNUSED_FILES);
     for (const name of alternatives) symlinkSync(`${name}.openmpi`, path.join(root, 'usr/bin', name));
-    const tar = execa('tar', ['-c', '--owner=0', '--group=0', ...readdirSync(root)], { cwd: root, buffer: false });
-    const { file, args } = supplies.image.command('zstd');
-    await tar.pipe(file, [...args, '-q', '-o', path.join(out, 'programs.tar.zst')]);
-    rmSync(root, { recursive: true });
+    await packAndRemove(supplies, root);
   });
   return path.join(folder, 'programs.tar.zst');
+}
+
+/** Packs programs that Debian lacks, for /opt/conda. It needs micromamba. */
+export async function packedCondaPrograms(packages: readonly string[]): Promise<string> {
+  const supplies = await openSupplies({ env: process.env, signal: AbortSignal.timeout(600_000), notice: () => {} });
+  const { folder } = await supplies.cache.result('conda-programs', { packages }, async (out) => {
+    const root = path.join(out, 'root');
+    const places = ['--prefix', path.join(root, 'opt/conda'), '--relocate-prefix', '/opt/conda'];
+    await execa('micromamba', ['create', '-qy', '--override-channels', '-c', 'conda-forge', ...places, ...packages]);
+    await packAndRemove(supplies, root);
+  });
+  return path.join(folder, 'programs.tar.zst');
+}
+
+/** Writes programs.tar.zst beside the directory. */
+async function packAndRemove({ image }: LabSupplies, root: string): Promise<void> {
+  const tar = execa('tar', ['-c', '--owner=0', '--group=0', ...readdirSync(root)], { cwd: root, buffer: false });
+  const { file, args } = image.command('zstd');
+  await tar.pipe(file, [...args, '-q', '-o', path.join(root, '../programs.tar.zst')]);
+  rmSync(root, { recursive: true });
 }
 
 export async function installPrograms(lab: LabUnderTest, tarball: string): Promise<void> {

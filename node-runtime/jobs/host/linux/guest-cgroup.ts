@@ -10,6 +10,7 @@ import { readStat } from '../../../system/linux/process/process-state.ts';
 import { readText } from '../../../system/linux/files/read-text.ts';
 import { LIMIT_CONTROLLERS, type LimitController } from '../../../common/model/job/guest.ts';
 import { pollUntil } from '../../../common/base/poll-until.ts';
+import { releaseDyingTasks } from './own-fuse.ts';
 
 const FREEZE_TIMEOUT_MS = 1000;
 
@@ -182,6 +183,15 @@ export class GuestCgroup {
     return /^frozen 1$/m.test(this.#read('cgroup.events'));
   }
 
+  /** Lets the killed tasks exit that wait for a FUSE mount of the job itself. */
+  releaseDyingTasks(): void {
+    try {
+      releaseDyingTasks(this);
+    } catch {
+      // Without fusectl the tasks remain, and the removal of the guest reports them.
+    }
+  }
+
   /** Kills all tasks without waiting. */
   killNow(): void {
     if (this.exists) this.#write('cgroup.kill', '1');
@@ -194,7 +204,11 @@ export class GuestCgroup {
   async kill(clock: Clock, timeoutMs: number): Promise<void> {
     if (!this.populated) return;
     this.killNow();
-    if (await pollUntil(() => !this.populated, { clock, intervalMs: POLL_INTERVAL_MS, timeoutMs })) return;
+    const empties = (ms: number) =>
+      pollUntil(() => !this.populated, { clock, intervalMs: POLL_INTERVAL_MS, timeoutMs: ms });
+    if (await empties(timeoutMs / 10)) return;
+    this.releaseDyingTasks();
+    if (await empties(0.9 * timeoutMs)) return;
     throw new PlumpError(
       'PLUMP_TIMEOUT',
       `${this.pids().length} tasks in ${this.directory} did not exit after SIGKILL`,

@@ -1,5 +1,5 @@
 // The tmpfs mounts of a guest: its private /dev and the space for its checkpoint images.
-import { mkdirSync, statfsSync, symlinkSync } from 'node:fs';
+import { mkdirSync, statfsSync, statSync, symlinkSync } from 'node:fs';
 import { dlopen } from 'node:ffi';
 import { PlumpError } from '../../../common/base/errors.ts';
 import { mount, MOUNT, unmount } from '../../../system/linux/files/mounts.ts';
@@ -12,6 +12,7 @@ const { functions: libc } = dlopen(null, {
 const S_IFCHR = 0o020_000;
 /** Major and minor numbers. */
 const DEVICES = { null: [1, 3], zero: [1, 5], full: [1, 7], random: [1, 8], urandom: [1, 9], tty: [5, 0] } as const;
+const FUSE_DEVICE = { fuse: [10, 229] } as const;
 const LINKS = {
   ptmx: 'pts/ptmx',
   fd: '/proc/self/fd',
@@ -20,7 +21,10 @@ const LINKS = {
   stderr: '/proc/self/fd/2',
 } as const;
 
-/** Creates a job's /dev: a small tmpfs with the standard devices and none of the machine's hardware. */
+/**
+ * Creates a job's /dev: a small tmpfs with the standard devices and none of the machine's hardware. It has /dev/fuse if
+ * every user of this machine may open that.
+ */
 export function makeGuestDev(directory: string): void {
   mkdirSync(directory, { recursive: true });
   mount({
@@ -30,7 +34,8 @@ export function makeGuestDev(directory: string): void {
     flags: MOUNT.noSuid,
     data: 'mode=0755,size=1m,nr_inodes=256',
   });
-  for (const [name, [major, minor]] of Object.entries(DEVICES)) {
+  const isFuseOpen = ((statSync('/dev/fuse', { throwIfNoEntry: false })?.mode ?? 0) & 0o666) === 0o666;
+  for (const [name, [major, minor]] of Object.entries({ ...DEVICES, ...(isFuseOpen && FUSE_DEVICE) })) {
     const file = `${directory}/${name}`;
     const created = libc.mknod(file, S_IFCHR | 0o666, BigInt(major * 256 + minor)) === 0;
     // mknod applies the umask, so set the mode again.

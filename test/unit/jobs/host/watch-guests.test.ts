@@ -145,7 +145,7 @@ test('a guest is checked seldom while it runs, and soon after the kernel reports
     ref,
     record: { state: 'running' },
     atHome: true,
-    cgroup: { directory, populated: true },
+    cgroup: { directory, populated: true, releaseDyingTasks() {} },
     retrySave: () => checks++,
   };
   using _ = new GuestWatch({ guests: { all: () => [guest], endedOrphans: endedOrphans() }, clock, log } as never);

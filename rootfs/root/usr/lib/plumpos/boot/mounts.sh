@@ -9,6 +9,9 @@ mount_basics() {
 	mount -t tmpfs -o nosuid,nodev,mode=1777 tmpfs /dev/shm
 	ln -sf /proc/self/fd /dev/fd
 	for stream in 0,stdin 1,stdout 2,stderr; do ln -sf "/proc/self/fd/${stream%,*}" "/dev/${stream#*,}"; done
+	# Jobs get /dev/fuse only if it is open to all. Apptainer needs it for its images.
+	modprobe -q fuse
+	[ ! -c /dev/fuse ] || chmod 666 /dev/fuse
 	chmod 1777 /tmp
 	chmod 600 /etc/shadow
 	mkdir -p /home/plump && chown 1000:1000 /home/plump
