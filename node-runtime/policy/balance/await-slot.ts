@@ -18,6 +18,7 @@ export async function awaitSlot(
   const started = Promise.withResolvers<Slot | undefined>();
   const waiting = balancer.enqueue({
     user: request.user,
+    batch: request.batch,
     userJobs: () => request.userJobs(),
     onWait: () => request.onWait(),
     cores: request.cores,

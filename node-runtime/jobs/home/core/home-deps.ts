@@ -80,6 +80,8 @@ export interface SlotNeed {
 
 export interface SlotRequest extends Omit<SlotNeed, 'couldTake'> {
   readonly user: string;
+  /** Her batches take turns. */
+  readonly batch?: string | undefined;
   /** The number of this user's jobs that run or wait for a slot. */
   userJobs(): number;
   /** Called once if no slot is free for the job. */

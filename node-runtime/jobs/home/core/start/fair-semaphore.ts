@@ -1,5 +1,6 @@
 // A semaphore with a bounded queue that shares its slots fairly between users.
 import { PlumpError } from '../../../../common/base/errors.ts';
+import { Turns } from '../../../../common/model/job/turns.ts';
 
 interface Waiter {
   readonly user: string;
@@ -11,13 +12,13 @@ interface Waiter {
 const FREE_FOR_OTHERS = 1 / 8;
 
 /**
- * A free slot goes to the waiting user who holds the fewest, and in order of arrival among equals. No user may hold all
- * slots, because a job can keep its slot for days. The empty user name is exempt from that limit.
+ * A free slot goes to the waiting user who holds the fewest. Equal users take turns, and so do a user's batches. No user
+ * may hold all slots, because a job can keep its slot for days. The empty user name is exempt from that limit.
  */
 export class FairSemaphore {
   readonly #capacity: () => number;
   readonly #maxWaiting: () => number;
-  readonly #waiting: Waiter[] = [];
+  readonly #waiting = new Turns<Waiter>();
   readonly #slotsByUser = new Map<string, number>();
 
   constructor(capacity: () => number, maxWaiting: () => number) {
@@ -35,7 +36,7 @@ export class FairSemaphore {
     return (
       this.#count >= this.#capacity() ||
       !this.#isBelowUserLimit(user) ||
-      this.#waiting.some((entry) => this.#isBelowUserLimit(entry.user))
+      Iterator.from(this.#waiting).some((entry) => this.#isBelowUserLimit(entry.user))
     );
   }
 
@@ -43,17 +44,16 @@ export class FairSemaphore {
    * Resolves when the caller has a slot. If it must wait, the callback receives the number of waiters ahead of it.
    * @throws PlumpError PLUMP_BUSY if the queue is full; the signal's reason if it aborts first
    */
-  async enter(signal: AbortSignal, onQueued: (ahead: number) => void, user = ''): Promise<void> {
+  async enter(signal: AbortSignal, onQueued: (ahead: number) => void, user = '', batch = ''): Promise<void> {
     signal.throwIfAborted();
     if (!this.isFull(user)) return this.occupy(user);
     if (this.#isQueueFull(user))
-      throw new PlumpError('PLUMP_BUSY', `the queue is full: ${this.#waiting.length} jobs are waiting`, {
+      throw new PlumpError('PLUMP_BUSY', `the queue is full: ${this.#waiting.size} jobs are waiting`, {
         hint: 'try again later',
       });
     await new Promise<void>((resolve, reject) => {
       const withdraw = () => {
-        const at = this.#waiting.indexOf(waiter);
-        if (at >= 0) this.#waiting.splice(at, 1);
+        this.#waiting.delete(waiter);
         reject(signal.reason as Error);
       };
       const admit = () => {
@@ -62,8 +62,8 @@ export class FairSemaphore {
       };
       const waiter: Waiter = { user, admit, onQueued };
       signal.addEventListener('abort', withdraw, { once: true });
-      this.#waiting.push(waiter);
-      onQueued(this.#positionOf(user));
+      this.#waiting.add(waiter, `${user} ${batch}`);
+      onQueued(this.#positionOf(waiter));
     });
   }
 
@@ -79,6 +79,7 @@ export class FairSemaphore {
     while (this.#count < this.#capacity()) {
       const next = this.#next();
       if (next === undefined) return;
+      this.#waiting.take(next);
       this.occupy(next.user);
       next.admit();
     }
@@ -98,17 +99,20 @@ export class FairSemaphore {
   }
 
   #next(): Waiter | undefined {
-    let [at, fewest] = [-1, Number.POSITIVE_INFINITY];
-    for (const [index, { user }] of this.#waiting.entries())
-      if (this.slotsOf(user) < fewest && this.#isBelowUserLimit(user)) [at, fewest] = [index, this.slotsOf(user)];
-    return at < 0 ? undefined : this.#waiting.splice(at, 1)[0];
+    let next: Waiter | undefined;
+    for (const waiter of this.#waiting) {
+      const holdsFewer = next === undefined || this.slotsOf(waiter.user) < this.slotsOf(next.user);
+      if (holdsFewer && this.#isBelowUserLimit(waiter.user)) next = waiter;
+    }
+    return next;
   }
 
-  /** The number of waiters that would currently be admitted before this user's newest waiter. */
-  #positionOf(user: string): number {
+  /** The number of waiters that would currently be admitted before this one. */
+  #positionOf(waiter: Waiter): number {
+    const { user } = waiter;
     const waiting = new Map<string, number>();
     for (const entry of this.#waiting) waiting.set(entry.user, (waiting.get(entry.user) ?? 0) + 1);
-    const own = (waiting.get(user) ?? 1) - 1;
+    const own = [...this.#waiting].filter((entry) => entry.user === user).indexOf(waiter);
     const turn = this.slotsOf(user) + own;
     const others = [...waiting].filter(([other]) => other !== user);
     return others.reduce(
@@ -119,8 +123,8 @@ export class FairSemaphore {
 
   /** A full queue still accepts users who have less than an equal share of it, so that one user cannot block others. */
   #isQueueFull(user: string): boolean {
-    if (this.#waiting.length < this.#maxWaiting()) return false;
-    const users = new Set([user, ...this.#waiting.map((entry) => entry.user)]).size;
-    return this.#waiting.filter((entry) => entry.user === user).length >= this.#maxWaiting() / users;
+    if (this.#waiting.size < this.#maxWaiting()) return false;
+    const users = [...this.#waiting].map((entry) => entry.user);
+    return users.filter((other) => other === user).length >= this.#maxWaiting() / new Set([user, ...users]).size;
   }
 }

@@ -85,12 +85,13 @@ export class JobQueue implements JobHook {
       waitFor('fence');
       await earlierTries;
     }
-    await this.#admitted.enter(request.withdrawn, onQueued, user);
+    const { batch } = request.options;
+    await this.#admitted.enter(request.withdrawn, onQueued, user, batch);
     let slot: CpuSlot | undefined;
     try {
       const stated = slotNeedOf(this.#home, request, () => this.#batchBars.of(request.options));
       const need = stated && this.#estimates.applyTo(stated, request.options);
-      const turn = { user, userJobs: () => this.#admitted.slotsOf(user), onWait: () => waitFor('cpu') };
+      const turn = { user, batch, userJobs: () => this.#admitted.slotsOf(user), onWait: () => waitFor('cpu') };
       // A copy would lose the need's getters.
       slot = need && (await this.#awaitSlot(Object.assign(need, turn), request));
       const spec = entry.waitsFor === undefined ? request.spec : await this.#withCurrentMounts(request);

@@ -1,6 +1,7 @@
 // The jobs of one home that wait for a slot: their order, and how long each user has gone without a start.
 import type { Cores } from '../../../../common/model/job/job-spec.ts';
 import type { Handle } from '../../../../common/model/member/load-message.ts';
+import { Turns } from '../../../../common/model/job/turns.ts';
 
 /** A slot on `member`, which holds reservation `seq` for the job. */
 export interface Slot {
@@ -11,6 +12,8 @@ export interface Slot {
 /** A job that has no host yet. */
 export interface WaitingJob {
   readonly user: string;
+  /** Her batches take turns. Her jobs without one count as one batch. */
+  readonly batch?: string | undefined;
   /** This and `cpuPercent`, its expected CPU demand, can change while it waits. */
   readonly memoryMB: number;
   readonly cpuPercent?: number | undefined;
@@ -26,8 +29,7 @@ export interface WaitingJob {
 }
 
 interface UserQueue {
-  /** The user's jobs in order of arrival, each with its arrival number. */
-  readonly jobs: Map<WaitingJob, number>;
+  readonly jobs: Turns<WaitingJob>;
   /** When the user's last job left the queue, or else when her first one entered it. */
   sinceMs: number;
   /** The number of her jobs that started without a slot since her queue was last empty. */
@@ -39,7 +41,7 @@ interface UserQueue {
 /** One queue per user. The user with the fewest running jobs goes first, and among equals the oldest job. */
 export class WaitingJobs {
   readonly #users = new Map<string, UserQueue>();
-  readonly #addedAtMs = new WeakMap<WaitingJob, number>();
+  readonly #added = new WeakMap<WaitingJob, { readonly atMs: number; readonly arrival: number }>();
   #arrivals = 0;
 
   get isEmpty(): boolean {
@@ -51,19 +53,21 @@ export class WaitingJobs {
   }
 
   add(job: WaitingJob, now: number): void {
-    const queue = this.#users.get(job.user) ?? { jobs: new Map(), sinceMs: now, overdue: 0, busyAtMs: -Infinity };
-    queue.jobs.set(job, this.#arrivals++);
+    const queue = this.#users.get(job.user) ?? { jobs: new Turns(), sinceMs: now, overdue: 0, busyAtMs: -Infinity };
+    // The batch that fills her empty queue is usually the one whose jobs have taken the CPUs.
+    queue.jobs.add(job, job.batch ?? '', queue.jobs.size === 0 && job.userJobs() > 1);
     this.#users.set(job.user, queue);
-    this.#addedAtMs.set(job, now);
+    this.#added.set(job, { atMs: now, arrival: this.#arrivals++ });
   }
 
   waitedMs(job: WaitingJob, now: number): number {
-    return now - (this.#addedAtMs.get(job) ?? now);
+    return now - (this.#added.get(job)?.atMs ?? now);
   }
 
   remove(job: WaitingJob): void {
     const queue = this.#users.get(job.user);
-    if (queue?.jobs.delete(job) === true && queue.jobs.size === 0) this.#users.delete(job.user);
+    queue?.jobs.delete(job);
+    if (queue?.jobs.size === 0) this.#users.delete(job.user);
   }
 
   /** Removes a job and starts it. */
@@ -72,6 +76,7 @@ export class WaitingJobs {
     if (queue === undefined) return;
     queue.sinceMs = now;
     if (slot === undefined && runningOf(queue) > 0) queue.overdue++;
+    queue.jobs.take(job);
     this.remove(job);
     job.start(slot);
   }
@@ -91,9 +96,9 @@ export class WaitingJobs {
     for (const queue of this.#users.values()) {
       const end = found.length + count;
       let turn = runningOf(queue);
-      for (const [job, arrival] of queue.jobs) {
+      for (const job of queue.jobs) {
         if (found.length >= end) break;
-        if (wanted(job)) found.push({ job, arrival, turn });
+        if (wanted(job)) found.push({ job, arrival: this.#added.get(job)?.arrival ?? 0, turn });
         turn++;
       }
     }
@@ -117,12 +122,12 @@ export class WaitingJobs {
       if (!isIdle) queue.busyAtMs = now;
       const isStalled = now - queue.sinceMs >= stallMs * 2 ** (isIdle ? 0 : queue.overdue);
       if (isIdle ? now - queue.busyAtMs < idleMs : !isStalled) return [];
-      return queue.jobs.keys().find((job) => mayStart(job, { isIdle, isStalled })) ?? [];
+      return Iterator.from(queue.jobs).find((job) => mayStart(job, { isIdle, isStalled })) ?? [];
     });
   }
 }
 
 function runningOf({ jobs }: UserQueue): number {
-  const [first] = jobs.keys();
+  const [first] = jobs;
   return Math.max(0, (first?.userJobs() ?? 0) - jobs.size);
 }
