@@ -35,5 +35,7 @@ export const MEMBER_VERBS = [
   ...`run sh rsh all batch sweeps ps auto history mark web top migrate checkpoint resume kill stop cont renice wait forget
   lock unlock mask ctl tune nodes mon showmap map share mounts status events join leave key inspect serve admit off reboot wake
   console prove stress sim completion man`.split(/\s+/),
-  ...['output', 'wait', 'cancel', 'remove', 'retry'].map((verb) => `sweeps ${verb}`),
+  ...['output', 'wait', 'cancel', 'remove', 'retry', 'show', 'pause', 'continue', 'throttle', 'kill'].map(
+    (verb) => `sweeps ${verb}`,
+  ),
 ];

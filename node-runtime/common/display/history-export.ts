@@ -3,10 +3,10 @@ import { withoutControls } from '../base/controls.ts';
 import { HISTORY_PAGE, type HistoryRecords, type HistoryView, type Period } from '../model/history.ts';
 
 /** The columns of each exported table. */
-export const EXPORT_COLUMNS = {
+const EXPORT_COLUMNS = {
   load: ['time', 'seconds', 'member', 'load', 'peakLoad', 'utilisation', 'usedMB', 'peakUsedMB', 'memoryMB'],
   queue: ['time', 'seconds', 'running', 'queued'],
-  jobs: ['since', 'until', 'job', 'pid', 'uid', 'host', 'moves', 'cpuMs', 'memoryBytes', 'command'],
+  jobs: ['since', 'until', 'job', 'pid', 'uid', 'host', 'moves', 'cpuMs', 'memoryBytes', 'command', 'label'],
   ended: [
     'time',
     'job',
@@ -21,6 +21,7 @@ export const EXPORT_COLUMNS = {
     'cause',
     'command',
     'text',
+    'label',
   ],
   moves: ['time', 'job', 'pid', 'uid', 'source', 'target', 'why', 'bytes', 'frozenMs', 'totalMs'],
   marks: ['time', 'uid', 'text'],
@@ -62,8 +63,18 @@ export async function allRecords<T extends keyof HistoryRecords>(
   }
 }
 
+/** Returns the rows of a table for a terminal, titles first. A job's label takes the place of its command there. */
+export function shownRows(table: ExportTable, rows: readonly ExportRow[]): (readonly string[])[] {
+  const titles: readonly string[] = EXPORT_COLUMNS[table];
+  const shown = titles.filter((title) => title !== 'label');
+  const cellOf = (row: ExportRow, title: string) => cellText(row[titles.indexOf(title)] ?? null);
+  const shownCell = (row: ExportRow, title: string) =>
+    (title === 'command' && cellOf(row, 'label')) || cellOf(row, title);
+  return [shown, ...rows.map((row) => shown.map((title) => shownCell(row, title)))];
+}
+
 /** Returns a cell as one line of text. */
-export function cellText(cell: Cell): string {
+function cellText(cell: Cell): string {
   return withoutControls([cell ?? ''].flat().join(' '));
 }
 

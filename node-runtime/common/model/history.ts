@@ -1,5 +1,6 @@
 // The records of a head's history, as the local API reports them. Times are milliseconds since 1970.
 import type { JobOutcome } from './job/job.ts';
+import type { JobLabel } from './job/job-label.ts';
 
 /**
  * One member in a sample. `load` is openMosix's, `utilisation` is a percentage of all its CPUs, and the peaks are the
@@ -38,6 +39,8 @@ export interface HistoryJob {
   readonly cpuMs: number;
   readonly memoryBytes: number;
   readonly command: string;
+  /** The text of its label, or ''. */
+  readonly label: string;
 }
 
 /** The record of an ended job. `time` is its end. A job that never left the queue has an empty id. */
@@ -53,10 +56,15 @@ export interface HistoryEnd extends JobOutcome {
   /** Why PlumpOS ended it. Empty if it ended by itself. */
   readonly text: string;
   readonly command: string;
+  /** The text of its label, or ''. */
+  readonly label: string;
 }
 
 /** An ended job as its home reports it to the history. The arguments are byte strings. */
-export type EndedJob = Omit<HistoryEnd, 'row' | 'command'> & { readonly argv: readonly string[] };
+export type EndedJob = Omit<HistoryEnd, 'row' | 'command' | 'label'> & {
+  readonly argv: readonly string[];
+  readonly label?: JobLabel | undefined;
+};
 
 /** A finished migration. `why` is `load`, `memory`, `leave` or `request`. */
 export interface HistoryMove {

@@ -5,7 +5,7 @@ import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import { messageOf, PlumpError } from '../../common/base/errors.ts';
 
 /** The version of the schema, stored as SQLite's user_version. */
-const VERSION = 1;
+const VERSION = 2;
 /** The row limits keep the file far smaller. This limit only protects the disk from a cluster of thousands. */
 const MAX_BYTES = 256 * 2 ** 20;
 const PAGE_BYTES = 4096;
@@ -25,14 +25,17 @@ CREATE TABLE moves (row INTEGER PRIMARY KEY, time INTEGER NOT NULL, job TEXT NOT
   uid INTEGER NOT NULL, source TEXT NOT NULL, target TEXT NOT NULL, why TEXT NOT NULL, bytes INTEGER NOT NULL,
   frozenMs INTEGER NOT NULL, totalMs INTEGER NOT NULL) STRICT;
 CREATE TABLE marks (row INTEGER PRIMARY KEY, time INTEGER NOT NULL, uid INTEGER NOT NULL, text TEXT NOT NULL) STRICT;
-PRAGMA user_version = ${VERSION};`;
+PRAGMA user_version = 1;`;
 
-/** Earlier releases ignore this table, so it needs no new version. */
-const ADDED_SCHEMA = `
+/** Leads from version 1 to 2. Only some files of version 1 have the table `ended`. */
+const UPGRADE = `
 CREATE TABLE IF NOT EXISTS ended (row INTEGER PRIMARY KEY, time INTEGER NOT NULL, started INTEGER NOT NULL,
   job TEXT NOT NULL, pid INTEGER NOT NULL, uid INTEGER NOT NULL, hosts TEXT NOT NULL, queuedMs INTEGER NOT NULL,
   elapsedMs INTEGER NOT NULL, cpuMs INTEGER NOT NULL, peakBytes INTEGER NOT NULL, status INTEGER, cause TEXT NOT NULL,
-  text TEXT NOT NULL, command TEXT NOT NULL, UNIQUE (started, pid, job)) STRICT;`;
+  text TEXT NOT NULL, command TEXT NOT NULL, UNIQUE (started, pid, job)) STRICT;
+ALTER TABLE jobs ADD COLUMN label TEXT NOT NULL DEFAULT '';
+ALTER TABLE ended ADD COLUMN label TEXT NOT NULL DEFAULT '';
+PRAGMA user_version = 2;`;
 
 /** Returns the prepared statement for an SQL text. */
 export type Sql = (text: string) => StatementSync;
@@ -135,9 +138,9 @@ function openDatabase(path: string): DatabaseSync {
       );
     database.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA cache_size = -512;
       PRAGMA journal_size_limit = ${2 ** 22}; PRAGMA max_page_count = ${MAX_BYTES / PAGE_BYTES}`);
-    if (version === VERSION) checkSchema(database);
+    if (version > 0) checkSchema(database);
     else createSchema(database);
-    database.exec(ADDED_SCHEMA);
+    if (version < VERSION) database.exec(`BEGIN; ${UPGRADE} COMMIT`);
     return database;
   } catch (error) {
     database.close();
@@ -174,7 +177,10 @@ function salvage(database: DatabaseSync, damaged: string): string[] {
   // With a WHERE clause SQLite builds new indexes, instead of copying the old ones, which may be the damaged part.
   const copy = (table: string) => {
     const intact = table === 'samples' ? 'json_valid(users) AND json_valid(members)' : 'row > 0';
-    database.exec(`INSERT INTO main.${table} SELECT * FROM damaged.${table} WHERE ${intact}`);
+    // A file of version 1 has fewer columns.
+    const { columns } =
+      database.prepare("SELECT group_concat(name) AS columns FROM pragma_table_info(?, 'damaged')").get(table) ?? {};
+    database.exec(`INSERT INTO main.${table} (${String(columns)}) SELECT * FROM damaged.${table} WHERE ${intact}`);
   };
   const lost = TABLES.filter((table) => !succeeds(() => copy(table)));
   database.exec('DETACH damaged');

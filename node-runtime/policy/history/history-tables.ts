@@ -27,7 +27,7 @@ export interface Batch {
 export function writeBatch(sql: Sql, { samples, jobs, moves }: Batch, now: number): void {
   for (const sample of samples) insertSample(sql, sample, 0);
   const upsertJob = sql(`INSERT INTO jobs
-    VALUES (NULL, :since, :until, :job, :pid, :uid, :host, :moves, :cpuMs, :memoryBytes, :command)
+    VALUES (NULL, :since, :until, :job, :pid, :uid, :host, :moves, :cpuMs, :memoryBytes, :command, :label)
     ON CONFLICT (job, since) DO UPDATE
     SET until = :until, host = :host, moves = :moves, cpuMs = :cpuMs, memoryBytes = :memoryBytes`);
   for (const job of jobs) upsertJob.run(job);
@@ -48,7 +48,7 @@ export function writeBatch(sql: Sql, { samples, jobs, moves }: Batch, now: numbe
 /** Writes the records of ended jobs. One that is already there is updated. */
 export function writeEnded(sql: Sql, jobs: readonly Omit<HistoryEnd, 'row'>[]): void {
   const upsert = sql(`INSERT INTO ended VALUES (NULL, :time, :started, :job, :pid, :uid, :hosts, :queuedMs, :elapsedMs,
-    :cpuMs, :peakBytes, :status, :cause, :text, :command) ON CONFLICT (started, pid, job) DO UPDATE
+    :cpuMs, :peakBytes, :status, :cause, :text, :command, :label) ON CONFLICT (started, pid, job) DO UPDATE
     SET hosts = :hosts, cpuMs = :cpuMs, peakBytes = :peakBytes, status = :status, cause = :cause, text = :text`);
   for (const job of jobs) upsert.run({ ...job, hosts: job.hosts.join(' ') });
   sql(`DELETE FROM ended WHERE row <= (SELECT max(row) FROM ended) - ${MAX_RECORDS}`).run();

@@ -12,7 +12,7 @@ import {
 } from '../../common/model/history.ts';
 import type { JobView, MoveReport } from '../../common/model/job/job.ts';
 import type { NodeView } from '../../common/model/member/member.ts';
-import { commandOf, JobPeriods } from './core/job-periods.ts';
+import { commandAndLabel, JobPeriods } from './core/job-periods.ts';
 import { INTERVALS, intervalStart, sampleFor, type StoredSample, type UserSample } from './core/samples.ts';
 import { HistoryFile, type Sql } from './history-file.ts';
 import { insertMark, readRecords, readSamples, writeBatch, writeEnded } from './history-tables.ts';
@@ -69,8 +69,8 @@ export class History implements Disposable {
   }
 
   /** Records an ended job, or updates its record. */
-  recordEnd({ argv, text, ...job }: EndedJob): void {
-    this.#ended.push({ ...job, text: text.slice(0, MAX_TEXT_LENGTH), command: commandOf(argv) });
+  recordEnd({ argv, label, text, ...job }: EndedJob): void {
+    this.#ended.push({ ...job, text: text.slice(0, MAX_TEXT_LENGTH), ...commandAndLabel({ argv, label }) });
     this.#endedTimer ??= this.#deps.clock.after(ENDED_DELAY_MS, () => this.#writeEnded());
   }
 

@@ -12,6 +12,8 @@ const decodeSample: Decoder<HistorySample> = object({
   members: list(tuple(text(), amount, amount, amount, amount, amount, amount)),
 });
 
+/** The agent of an earlier release sends none. */
+const label: Decoder<string> = (value, at) => text()(value ?? '', at);
 const ofJob = { row: count, job: text(), pid: count, uid: count };
 const RECORDS: { readonly [T in keyof HistoryRecords]: Decoder<HistoryRecords[T]> } = {
   jobs: object({
@@ -23,6 +25,7 @@ const RECORDS: { readonly [T in keyof HistoryRecords]: Decoder<HistoryRecords[T]
     cpuMs: count,
     memoryBytes: count,
     command: text(),
+    label,
   }),
   ended: object({
     ...ofJob,
@@ -37,6 +40,7 @@ const RECORDS: { readonly [T in keyof HistoryRecords]: Decoder<HistoryRecords[T]
     cause: choice(...END_CAUSES),
     text: text(),
     command: text(),
+    label,
   }),
   moves: object({
     ...ofJob,

@@ -27,6 +27,7 @@ import type {
 import { decodeCores } from '../../common/model/job/job-spec.ts';
 import { type AutoView, decodeAutoView, decodeProcessView, type ProcessView } from '../../common/model/job/process.ts';
 import { receivedObstacles } from '../../common/model/obstacles/refusal.ts';
+import { decodeLabel } from '../../common/model/job/job-label.ts';
 
 /** The operations on jobs. All of them go through this machine's agent. */
 export interface JobsClient {
@@ -82,6 +83,7 @@ const decodeJob: Decoder<JobView> = object({
   only: optional(list(text())),
   not: optional(list(text())),
   argv: list(displayText, 200_000),
+  label: optional(decodeLabel),
   status: optional(integer()),
   text: optional(text()),
   hosts: optional(list(text())),

@@ -87,11 +87,11 @@ test.serial('a job whose sbatch or srun is refused fails, and its log says what 
     ['env -i $(which sbatch) --wrap true', /counts as FAILED.*runs on another PC/],
     [`srun -O -n 2 bash -c 'echo cmd=init pmi_version=2 >&$PMI_FD; sleep 60'`, /counts as FAILED.*mpirun -n 2 bash/],
     ['env -i $(which srun) --multi-prog list', /counts as FAILED.*'--multi-prog' is refused/],
-    ['sbatch --hold --wrap true', /counts as FAILED.*--hold is refused/],
+    ['sbatch --deadline now --wrap true', /counts as FAILED.*--deadline is refused/],
     ['scancel $SLURM_JOB_ID', /counts as FAILED.*scancel: this job cannot/],
     ['sbatch --no-such next.sh', /counts as FAILED.*sbatch: unrecognized option '--no-such'/],
     ['scancel $SLURM_JOB_ID.0', /counts as FAILED.*a single step cannot be cancelled/],
-    ['scontrol requeue $SLURM_JOB_ID', /counts as FAILED.*submit its file again/],
+    ['scontrol requeue 99999', /counts as FAILED.*scontrol: this job cannot/],
     ['srun -n many true', /counts as FAILED.*Invalid numeric value/],
     ['srun true : false', /counts as FAILED.*':' is refused/],
     ['srun --multi-prog list', /counts as FAILED.*'--multi-prog' is refused/],
@@ -150,7 +150,8 @@ test.serial('a job that was made smaller than its steps fails, and runs with the
 test.serial('an unknown dependency fails the submitting job, but a test or an idle scancel does not', async (t) => {
   await sh.until(resultOf(await submit('#!/bin/sh\nsbatch -d afterok:99999 --wrap true\necho end')), 'FAILED|1:0');
   t.regex(await sh('tail -n 1 log'), /counts as FAILED.*you have no job 99999/);
-  const tests = 'sbatch --test-only --no-such; sbatch --test --hold --wrap true; sbatch --test-only --wrap true';
+  const tests =
+    'sbatch --test-only --no-such; sbatch --test --deadline now --wrap true; sbatch --test-only --wrap true';
   await sh.until(resultOf(await submit(`#!/bin/sh\n${tests}; scancel $none; true`, '-w n1')), 'COMPLETED|0:0');
   await sh.until(resultOf(await submit('#!/bin/sh\nscancel 99999; true', '-w head')), 'COMPLETED|0:0');
 });

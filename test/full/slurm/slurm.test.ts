@@ -175,7 +175,7 @@ test.serial('site options get one notice, and what cannot run is refused without
     ['-c 64 --wrap true', /Requested node configuration is not available/],
     ['-d afterok:999999 --wrap true', /you have no job 999999/],
     [`--wrap "touch $(printf 'caf\\351')"`, /is not valid UTF-8/],
-    ['--hold --wrap true', /--hold is refused: nothing could release the job/],
+    ['--deadline now --wrap true', /--deadline is refused: PlumpOS does not predict/],
     ['missing.sh', /Unable to open file missing.sh/],
   ] as const) {
     const ended = await sh.try(`sbatch ${args}`);

@@ -1,5 +1,6 @@
 // Jobs and migrations as the local API reports them to the tools.
 import type { Obstacle } from '../obstacles/obstacle.ts';
+import type { JobLabel } from './job-label.ts';
 
 /** The state of a job, as `plumpos ps` shows it. */
 export type JobState = 'queued' | 'starting' | 'running' | 'stopped' | 'moving' | 'lost' | 'ended';
@@ -61,6 +62,8 @@ export interface JobView extends Partial<JobOutcome> {
   readonly only?: readonly string[];
   readonly not?: readonly string[];
   readonly argv: readonly string[];
+  /** The batch or the Slurm job to which it belongs. */
+  readonly label?: JobLabel;
   /** Exit status as a shell sees it, once the deputy has reported it. */
   readonly status?: number;
   /** Why PlumpOS ended it. */

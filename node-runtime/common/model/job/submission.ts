@@ -38,6 +38,10 @@ export interface SweepView {
   readonly status?: number;
   /** What it waits for, or why it has stopped early. */
   readonly text?: string;
+  /** Its state is `waiting` then, although some jobs may still run. */
+  readonly paused?: boolean;
+  /** The value of `sweeps throttle`, which replaces that of -j. */
+  readonly throttle?: string;
   /** The programs that were edited while it ran, each with the first job that started afterwards. */
   readonly edits?: readonly {
     readonly file: string;
@@ -45,4 +49,34 @@ export interface SweepView {
     /** Only the jobs that `sweeps retry` has run are meant. */
     readonly inRetry?: boolean;
   }[];
+}
+
+/** One job in `plumpos sweeps show --json`. */
+export interface SweepJob {
+  readonly job: number;
+  /** The host of a `lost` job is silent. An `interrupted` one has printed something, and was stopped with its sweep. */
+  readonly state: 'running' | 'lost' | 'done' | 'failed' | 'interrupted';
+  readonly command: string;
+  /** Only while it runs. */
+  readonly pid?: number;
+  readonly host?: string;
+  readonly elapsedMs?: number;
+  /** It runs far longer than the jobs that have succeeded. */
+  readonly slow?: boolean;
+  /** As in the job log. */
+  readonly status?: number;
+  readonly signal?: number;
+  /** How it has failed, as in `signal 15 after the timeout`. */
+  readonly text?: string;
+  /** The end of its stdout, followed by the end of its stderr. */
+  readonly lastLines: readonly string[];
+}
+
+export interface SweepDetails extends SweepView {
+  readonly running: number;
+  readonly interrupted: number;
+  /** The median time of the jobs that have succeeded. */
+  readonly medianMs?: number;
+  /** The running jobs, oldest first, and then the failed and the interrupted ones. */
+  readonly jobs: readonly SweepJob[];
 }

@@ -24,6 +24,7 @@ export function recordOf(job: Job, time: number): EndedJob {
     status: statusOf(job) ?? null,
     text: endOf(job)?.text ?? '',
     argv: job.spec.argv,
+    label: job.options.task?.label,
   };
 }
 

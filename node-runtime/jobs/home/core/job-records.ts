@@ -120,7 +120,7 @@ export class JobRecords implements JobHook {
   }
 
   /** Records a request that has left the queue without a job, unless the queue never took it. */
-  leftQueue({ deputy, spec, withdrawn, isCapture }: StartRequest, since: number, reason: unknown): void {
+  leftQueue({ deputy, spec, options, withdrawn, isCapture }: StartRequest, since: number, reason: unknown): void {
     if (isCapture === true || (reason instanceof PlumpError && reason.code === 'PLUMP_BUSY')) return;
     const time = Math.round(this.#home.clock.wall());
     this.#home.recordEnd?.({
@@ -138,6 +138,7 @@ export class JobRecords implements JobHook {
       cause: 'unstarted',
       text: withdrawn.aborted ? 'it was withdrawn from the queue' : messageOf(reason),
       argv: spec.argv,
+      label: options.task?.label,
     });
   }
 }

@@ -12,7 +12,7 @@ import { endOf, hasEnded, isStarting } from '../../job/core/job-state.ts';
 export const LOST_MS = 10_000;
 
 interface QueuedProgram {
-  readonly request: { readonly deputy: Job['deputy']; readonly spec: Pick<Job['spec'], 'user' | 'argv' | 'cores'> };
+  readonly request: Pick<Job, 'deputy' | 'options'> & { readonly spec: Pick<Job['spec'], 'user' | 'argv' | 'cores'> };
   /** When it was queued, on the wall clock. */
   readonly since: number;
   readonly waitsFor?: JobView['waitsFor'];
@@ -39,6 +39,7 @@ export function viewOf(job: Job, self: string, liveness: HostLiveness, lastRepor
     ...(job.spec.cores === undefined ? {} : { cores: job.spec.cores }),
     ...maskView(job, liveness),
     argv: job.spec.argv,
+    ...labelView(job.options),
     ...(status === undefined ? {} : { status }),
     ...(status !== undefined && job.usage !== undefined && outcomeOf(job)),
     ...(end === undefined || end.text === '' ? {} : { text: end.text }),
@@ -46,7 +47,7 @@ export function viewOf(job: Job, self: string, liveness: HostLiveness, lastRepor
 }
 
 /** A queued request has no id and no host yet. */
-export function queuedView({ request: { deputy, spec }, since, waitsFor }: QueuedProgram): JobView {
+export function queuedView({ request: { deputy, spec, options }, since, waitsFor }: QueuedProgram): JobView {
   return {
     pid: deputy.pid,
     id: '',
@@ -62,7 +63,12 @@ export function queuedView({ request: { deputy, spec }, since, waitsFor }: Queue
     cpuMs: 0,
     started: new Date(since).toISOString(),
     argv: spec.argv,
+    ...labelView(options),
   };
+}
+
+function labelView({ task }: Job['options']): Pick<JobView, 'label'> {
+  return task?.label === undefined ? {} : { label: task.label };
 }
 
 function maskView({ options: { mask } }: Job, liveness: HostLiveness): Pick<JobView, 'only' | 'not'> {

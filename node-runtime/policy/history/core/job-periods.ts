@@ -1,16 +1,23 @@
 // Turns successive lists of jobs into the periods that each job spent on each host.
 import { textOf } from '../../../common/base/byte-text.ts';
-import type { HistoryJob } from '../../../common/model/history.ts';
+import type { EndedJob, HistoryJob } from '../../../common/model/history.ts';
 import type { JobView } from '../../../common/model/job/job.ts';
+import { labelText } from '../../../common/model/job/job-label.ts';
 
 export type JobPeriod = { -readonly [K in Exclude<keyof HistoryJob, 'row'>]: HistoryJob[K] };
 
 /** The number of bytes of a command line that the history keeps. */
 const MAX_COMMAND_BYTES = 200;
 
-/** Returns the command line as the history keeps it. */
-export function commandOf(argv: readonly string[]): string {
-  return textOf(argv.slice(0, MAX_COMMAND_BYTES).join(' ').slice(0, MAX_COMMAND_BYTES));
+/** Returns the command line and the label as the history keeps them. */
+export function commandAndLabel({
+  argv,
+  label,
+}: Pick<EndedJob, 'argv' | 'label'>): Pick<JobPeriod, 'command' | 'label'> {
+  return {
+    command: textOf(argv.slice(0, MAX_COMMAND_BYTES).join(' ').slice(0, MAX_COMMAND_BYTES)),
+    label: label === undefined ? '' : labelText(label).slice(0, MAX_COMMAND_BYTES),
+  };
 }
 
 export class JobPeriods {
@@ -45,7 +52,8 @@ export class JobPeriods {
     return [...this.#closed.splice(0), ...this.#open.values()];
   }
 
-  #begin({ id: job, pid, uid, host, moves, argv }: JobView, time: number): JobPeriod {
-    return { since: time, until: time, job, pid, uid, host, moves, cpuMs: 0, memoryBytes: 0, command: commandOf(argv) };
+  #begin(view: JobView, time: number): JobPeriod {
+    const { id: job, pid, uid, host, moves } = view;
+    return { since: time, until: time, job, pid, uid, host, moves, cpuMs: 0, memoryBytes: 0, ...commandAndLabel(view) };
   }
 }

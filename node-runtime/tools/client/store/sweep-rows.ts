@@ -26,12 +26,17 @@ export type SweepPrograms = readonly {
 }[];
 
 /** A row of the table `sweeps`. Times are milliseconds since 1970. */
-export interface SweepRow extends Omit<SweepView, 'submitted' | 'expectedEnd' | 'ended' | 'status' | 'text' | 'edits'> {
+export interface SweepRow
+  extends Pick<SweepView, 'number' | 'state' | 'command' | 'directory' | 'joblog' | 'total' | 'done' | 'failed'> {
   readonly submitted: number;
   /** 1 if the output is printed while the jobs run. */
   readonly isLive: number;
   readonly isCancelled: number;
   readonly isRetried: number;
+  readonly isPaused: number;
+  readonly throttle: string | null;
+  /** The tries that `sweeps kill` has asked to end, as JSON: `[[seq, pid], …]`. */
+  readonly kills: string;
   /** {@link SweepPrograms} as JSON. */
   readonly programs: string;
   /** A {@link SweepMark} as JSON. */
@@ -71,7 +76,18 @@ export function listSweeps(): SweepView[] {
   );
 }
 
-export function sweepView(row: SweepRow): SweepView {
+/** The reason for which a paused sweep waits. */
+export function pauseText(number: number): string {
+  return `it is paused; 'plumpos sweeps continue ${number}' starts its other jobs`;
+}
+
+export function sweepView(stored: SweepRow): SweepView {
+  // The sweep's process may not have noticed the pause yet.
+  const paused = stored.isPaused === 1 && stored.ended === null;
+  const row = {
+    ...stored,
+    ...(paused && { state: 'waiting' as const, text: pauseText(stored.number), expectedEnd: null }),
+  };
   const { number, state, command, directory, joblog, total, done, failed, expectedEnd, ended, status, text } = row;
   const time = (ms: number) => new Date(ms).toISOString();
   const edits = programsIn(row).flatMap(({ file, editedFrom, editsBeforeRetry = Infinity }) =>
@@ -91,6 +107,8 @@ export function sweepView(row: SweepRow): SweepView {
     ...(ended !== null && { ended: time(ended) }),
     ...(status !== null && { status }),
     ...(text !== null && { text }),
+    ...(paused && { paused }),
+    ...(row.throttle !== null && { throttle: row.throttle }),
     ...(edits.length > 0 && { edits }),
   };
 }

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type BackoffPolicy, nextBackoffMs } from '../../../common/base/backoff.ts';
 import { posixSpawn, reap, socketPair, type WaitStatus } from '../../../system/linux/process/posix-spawn.ts';
 import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
-import { type BatchTask, batchTaskVariable } from '../../../common/model/job/batch-task.ts';
+import { type BatchTask, batchTaskVariables } from '../../../common/model/job/batch-task.ts';
 import { decodeReport, type DeputyReport } from './deputy-report.ts';
 import type { JobExit } from './job-log.ts';
 import type { Place } from './place.ts';
@@ -43,7 +43,8 @@ export class Deputy {
   readonly #ended = new AbortController();
   readonly #spawnedAt = Date.now();
   #endedAt: number | undefined;
-  timedOut = false;
+  /** Why the batch has ended the job. */
+  endedBy: 'timeout' | 'user' | undefined;
 
   /**
    * Inside a job, the program is a child of `plumpos run`. They then get a process group, so that all end together.
@@ -58,7 +59,7 @@ export class Deputy {
       args: ['run', '--no-tty', ...args],
       env: {
         ...env,
-        ...(place.jobs !== undefined && batchTaskVariable(options.task)),
+        ...(place.jobs !== undefined && batchTaskVariables(options.task)),
         PLUMPOS_DETACH: undefined,
         [C_CONSTANTS.BATCH_REPORT_VARIABLE]: String(REPORT_FD),
         [C_CONSTANTS.INNER_VARIABLE]: place.jobs === undefined ? '0' : '1',
@@ -90,7 +91,13 @@ export class Deputy {
     await this.#sleep(ms);
     await this.#sleep((await this.startTime(QUEUE_POLL_MS)) + ms - Date.now());
     await this.whileHostIsSilent();
-    this.timedOut = this.#endedAt === undefined;
+    this.kill('timeout');
+  }
+
+  /** Ends the job, which then counts as failed. */
+  kill(by: 'timeout' | 'user' = 'user'): void {
+    if (this.#endedAt !== undefined || this.endedBy === 'user') return;
+    this.endedBy = by;
     this.terminate(true);
   }
 

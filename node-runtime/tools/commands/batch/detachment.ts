@@ -1,6 +1,10 @@
 // What a detached sweep adds to a batch. Nobody is there to start it again, so it waits where a batch would fail.
 import type { Writable } from 'node:stream';
-import type { LogEntry } from './job-log.ts';
+import type { HostedExit, LogEntry } from './job-log.ts';
+import type { JobGate } from './job-gate.ts';
+import type { Attempt } from './attempt.ts';
+import type { JobOutput } from './output.ts';
+import type { Job } from './pending-jobs.ts';
 
 /** Runs a write that may be repeated, and waits while its disk is full. */
 export type Persist = <T>(write: () => T | Promise<T>) => Promise<T>;
@@ -23,7 +27,28 @@ export interface JobWaits extends Disposable {
   ended(): void;
 }
 
+/** Keeps what `plumpos sweeps show` and `sweeps output --job` need to know about each job. */
+export interface JobRecords {
+  /** Returns the names of the files for a job's stdout and stderr. */
+  filesOf(seq: number): readonly string[];
+  skipped(job: Job, exit: HostedExit): void;
+  finished(job: Job, attempt: Attempt): void;
+  /** @param results the names of its directory below that of --results, if its output is there */
+  printed(job: Job, output: JobOutput, results: readonly string[] | undefined): void;
+  /** The job's output will not be printed. */
+  interrupted(job: Job, output: JobOutput): void;
+}
+
 export interface Detachment {
+  readonly number: number;
+  readonly records: JobRecords;
+  readonly gate: JobGate;
+  /** Returns what replaces the value of -j, if anything. It is 0 during a pause. */
+  limit(): number | undefined;
+  /** The listener is called when `limit` may have changed. */
+  onSteered(listener: () => void): void;
+  /** Returns the size of the file behind `stdout` (0) or `stderr` (1). */
+  sizeOf(stream: number): number;
   readonly stdout: Writable;
   readonly stderr: Writable;
   readonly beginCommit: BeginCommit;

@@ -14,6 +14,7 @@ import type { Progress } from './progress.ts';
 import { ResultsDirectory } from './results-directory.ts';
 import { Batch } from './run-batch.ts';
 import { watchTraffic } from './traffic-summary.ts';
+import os from 'node:os';
 
 /** The status that a shell reports for a program that SIGPIPE ended. */
 const SIGPIPE_STATUS = 141;
@@ -49,12 +50,14 @@ async function runJobs(
   results: ResultsDirectory | undefined,
   io: Io,
 ): Promise<void> {
-  const { runOptions, timeoutMs, delayMs, tag } = settings;
-  const [plan, begun] = [planWith(log), performance.now()];
-  const text = () => progress.bar(plan.source.count, performance.now() - begun);
+  const { runOptions, timeoutMs, delayMs, nice = 0 } = settings;
+  // A job has the nice value of its deputy, which inherits it.
+  if (nice > 0 && nice > os.getPriority()) os.setPriority(nice);
+  const plan = planWith(log);
+  const text = () => progress.bar(plan.source.count);
   const bar = io.interactive || settings.bar ? { text, inPlace: io.interactive } : undefined;
   const { stdout, stderr } = detached ?? process;
-  using output = new Output(stdout, stderr, bar);
+  using output = new Output(stdout, stderr, bar, detached?.sizeOf);
   const runner = new JobRunner({
     place,
     runOptions,
@@ -76,12 +79,13 @@ async function runJobs(
     persistResult: detached?.persistResult ?? writeOnce,
     onStalled: detached?.onStalled,
     isWindowStrict: settings.jobs !== undefined,
-    window: () => windowFor(place, settings),
+    records: detached?.records,
+    window: () => detached?.limit() ?? windowFor(place, settings),
     keepOrder: settings['keep-order'],
-    tag,
     buffering: results === undefined ? live : 'job',
     delayMs,
   });
+  detached?.onSteered(() => batch.wake());
   const stop = () => batch.stop(detached !== undefined);
   // This process exits at once, and with status 0, if the reader of its output has gone.
   const exiting = (status: number) => void (process.exitCode = status || SIGPIPE_STATUS);

@@ -22,6 +22,7 @@ const ALIASES: Readonly<Record<string, string>> = {
 /** Options that ask for what a batch does anyway. */
 const IMPLIED = /^--(will-?cite|no-?notice|group)$/;
 
+const OPTIONS_HINT = "batch has only some of GNU parallel's options; 'plumpos batch --help' lists them";
 const SSH_OPTIONS: readonly (readonly [RegExp, string])[] = [
   [
     /^(-S|-M|--(ssh(login(file)?|delay)?|slf|controlmaster|filterhosts|hostgroups))$/,
@@ -36,8 +37,8 @@ const SSH_OPTIONS: readonly (readonly [RegExp, string])[] = [
 ];
 
 /**
- * Rewrites each option before the command as `--name` or `--name=VALUE`. Unknown options are left to the parser.
- * @throws PlumpError PLUMP_USAGE for an option that only serves ssh
+ * Rewrites each option before the command as `--name` or `--name=VALUE`.
+ * @throws PlumpError PLUMP_USAGE for an unknown option
  */
 export function toLongOptions(args: readonly string[]): string[] {
   const [options, rest]: [string[], string[]] = [[], [...args]];
@@ -48,7 +49,9 @@ export function toLongOptions(args: readonly string[]): string[] {
     const attached = arg.length === typed.length ? undefined : arg.slice(typed.length + Number(isLong));
     const name = nameOf(typed);
     if (name === undefined) {
-      if (!IMPLIED.test(arg)) options.push(arg);
+      if (/^(-h|--help|--debug)$/.test(typed)) options.push(arg);
+      else if (!IMPLIED.test(arg))
+        throw new PlumpError('PLUMP_USAGE', `unknown option '${typed}'`, { hint: OPTIONS_HINT });
     } else if (TABLE[name]?.type === 'flag' && !isLong) {
       options.push(`--${name}`);
       if (attached !== undefined) rest.unshift(`-${attached}`);

@@ -7,17 +7,20 @@ import { callerIgnores } from '../../../common/cli/caller.ts';
 import { messageOf, PlumpError } from '../../../common/base/errors.ts';
 import { complainsAboutQuota, complainsAboutSpace } from '../../../common/guesses/space-complaints.ts';
 import { SpawnError } from '../../../system/linux/process/posix-spawn.ts';
-import type { JobTotals, JobView } from '../../../common/model/job/job.ts';
 import { isNearlyFull } from '../../client/store/space-shortage.ts';
-import { decodeReport, type DeputyReport } from './deputy-report.ts';
+import { decodeReport } from './deputy-report.ts';
 import { Deputy } from './deputy.ts';
 import { type Detachment, type JobWaits, writeOnce } from './detachment.ts';
-import { type FinalView, finalView, wasLost, wasRefused } from './final-view.ts';
-import { hasFailed, type HostedExit, type JobExit, PLUMPOS_FAILED } from './job-log.ts';
+import { finalView, wasRefused } from './final-view.ts';
+import { hasFailed } from './job-log.ts';
 import type { JobOutput } from './output.ts';
 import type { Place } from './place.ts';
 import { SpaceWait } from './space-wait.ts';
 import { Spool, spoolWriteError } from './spool.ts';
+import { textOf } from '../../../common/base/byte-text.ts';
+import type { JobLabel } from '../../../common/model/job/job-label.ts';
+import { type Attempt, attemptOf, type Ending, lossText, mayStillRun } from './attempt.ts';
+import type { Pass } from './job-gate.ts';
 
 export interface JobRequest {
   readonly argv: readonly string[];
@@ -31,20 +34,6 @@ export interface JobRequest {
   readonly retryOf?: number | undefined;
   /** --retries allows another try after this one. */
   readonly hasRetry?: boolean;
-}
-
-/** The last try at a job. */
-export interface Attempt extends HostedExit {
-  readonly timedOut: boolean;
-  /** False if the job was refused, or ended while it was queued. */
-  readonly started: boolean;
-  /** Set if the failure is not the program's: home has given up its host, or a disk was full. */
-  readonly loss: 'host' | 'space' | undefined;
-  readonly totals?: JobTotals | undefined;
-  readonly isOutOfMemory?: boolean;
-  /** Wall-clock milliseconds. */
-  readonly startedAt: number;
-  readonly endedAt: number;
 }
 
 export interface RunnerOptions {
@@ -63,15 +52,17 @@ export interface RunnerOptions {
   warn(text: string): void;
 }
 
-type Ending = JobExit & DeputyReport & { readonly pid: number | undefined; readonly timedOut: boolean };
+/** What a detached sweep adds to a try. */
+interface Controls {
+  readonly waits: JobWaits | undefined;
+  readonly pass: Pass | undefined;
+}
 
 const CANNOT_EXECUTE = 126;
 const START_POLL_MS = 100;
 /** A job that is lost more often may be what brings its hosts down. */
 const MAX_REPEATS = 5;
-const { SIGKILL, SIGTERM } = os.constants.signals;
-/** The status of a job that home has ended because it was killed. */
-const KILLED = 128 + SIGKILL;
+const { SIGTERM } = os.constants.signals;
 
 export class JobRunner {
   readonly #options: RunnerOptions;
@@ -129,9 +120,14 @@ export class JobRunner {
     let retryOf: number | undefined;
     let full: readonly string[] = [];
     for (let tries = 1; ; ) {
+      using pass = await this.#options.detached?.gate.enter(request.seq, signal);
       await waits?.untilReady([...full, ...this.#lastFull]);
       const submittedAt = Date.now();
-      const exit = await this.#try({ ...request, retryOf, hasRetry: tries < (this.#options.tries ?? 1) }, waits);
+      const exit = await this.#try(
+        { ...request, retryOf, hasRetry: tries < (this.#options.tries ?? 1) },
+        { waits, pass },
+      );
+      if (pass?.isWithdrawn === true && !exit.started) continue;
       const times = { submittedAt, endedAt: Date.now() };
       full = this.#fullDirectories(exit, request.output);
       if (exit.fullFile !== undefined) this.#lastFull = full;
@@ -140,6 +136,7 @@ export class JobRunner {
       signal.throwIfAborted();
       // A deputy starts with all signals enabled, so a hangup can end it before it has submitted its job.
       if (!exit.started && callerIgnores(exit.signal, this.#env) && view === 'none') continue;
+      if (exit.endedBy === 'user') return { ...attemptOf(exit, view, false, times), started: true, loss: undefined };
       if (wasRefused(exit, view) && (await waits?.afterRefusal(exit.trouble)) === true) continue;
       const attempt = attemptOf(exit, view, full.length > 0, times);
       const isRepeatable = repeatsLost && attempt.loss !== undefined;
@@ -174,12 +171,12 @@ export class JobRunner {
     return hasComplained && isShortOfSpace('.', output) ? [workingDirectory()] : [];
   }
 
-  async #try(request: JobRequest, waits: JobWaits | undefined): Promise<Ending> {
+  async #try(request: JobRequest, controls: Controls): Promise<Ending> {
     const spools = await (this.#options.detached?.persist ?? writeOnce)(() => request.output.nextTry());
     this.#stop.signal.throwIfAborted();
     try {
-      const ending = await this.#runDeputy(request, spools, waits);
-      const awaitsSpace = waits !== undefined && ending.fullFile !== undefined && hasFailed(ending);
+      const ending = await this.#runDeputy(request, spools, controls);
+      const awaitsSpace = controls.waits !== undefined && ending.fullFile !== undefined && hasFailed(ending);
       if (ending.writeErrno !== 0 && !awaitsSpace) throw spoolWriteError(ending.writeErrno);
       if (ending.isHomeGone) throw new HomeGoneError();
       return ending;
@@ -188,70 +185,58 @@ export class JobRunner {
       if (!(cause instanceof SpawnError) || cause.reason !== 'E2BIG')
         throw new PlumpError('PLUMP_TOOL', `cannot start plumpos run: ${messageOf(cause)}`, { cause });
       addError(request.output, 'plumpos batch: the command line is too long');
-      return { ...decodeReport(''), pid: undefined, started: true, timedOut: false, status: CANNOT_EXECUTE, signal: 0 };
+      return {
+        ...decodeReport(''),
+        pid: undefined,
+        started: true,
+        endedBy: undefined,
+        status: CANNOT_EXECUTE,
+        signal: 0,
+      };
     }
   }
 
   async #runDeputy(
     { argv, seq, command, slot, stdin, retryOf, hasRetry }: JobRequest,
     spools: readonly Spool[],
-    waits: JobWaits | undefined,
+    { waits, pass }: Controls,
   ): Promise<Ending> {
-    const { place, runOptions, timeoutMs, warn } = this.#options;
+    const { place, runOptions, timeoutMs, warn, detached } = this.#options;
     const retry = retryOf !== undefined && { PLUMPOS_RETRY_OF: String(retryOf) };
     const env = { ...this.#env, ...retry, PARALLEL_SEQ: String(seq), PARALLEL_JOBSLOT: String(slot) };
     using cleanUp = new DisposableStack();
     // Each try opens the block again, so that it reads from the start.
     const input = cleanUp.adopt(openSync(stdin ? `/proc/self/fd/${stdin.fd}` : '/dev/null', 'r'), closeSync);
     const fds = spools.map(({ fd }) => fd);
-    const task = { array: 0, key: hash('sha256', [this.#directory, seq, command].join('\0')), hasRetry };
-    const options = { place, task, onWarning: warn, onStarted: () => waits?.started() };
+    const label: JobLabel = {
+      kind: 'batch',
+      job: seq,
+      command: textOf(command),
+      ...(detached && { kind: 'sweep', number: detached.number }),
+    };
+    const task = { array: 0, key: hash('sha256', [this.#directory, seq, command].join('\0')), hasRetry, label };
+    const options = {
+      place,
+      task,
+      onWarning: warn,
+      onStarted: () => waits?.started(),
+      ...(pass && { confirm: pass.confirm }),
+    };
     const deputy = (this.#newest = new Deputy([...runOptions, '--', ...argv], env, [input, ...fds], options));
+    if (pass !== undefined) pass.deputy = deputy;
     this.#deputies.add(deputy);
     cleanUp.defer(() => void this.#deputies.delete(deputy));
     if (timeoutMs !== undefined) void deputy.limit(timeoutMs);
     const exit = await deputy.exit;
     waits?.ended();
-    const { pid, timedOut } = deputy;
-    // A job that answers the timeout by exiting with 0 has still failed.
-    return { ...exit, pid, timedOut, ...(timedOut && { status: 0, signal: exit.signal || SIGTERM }) };
+    const { pid, endedBy } = deputy;
+    // A job that answers the signal by exiting with 0 has still failed.
+    return { ...exit, pid, endedBy, ...(endedBy && { status: 0, signal: exit.signal || SIGTERM }) };
   }
 }
 
 function isShortOfSpace(directory: string, output: JobOutput): boolean {
   return isNearlyFull(directory) || output.tails().some(complainsAboutQuota);
-}
-
-function attemptOf(
-  exit: Ending,
-  view: FinalView,
-  lacksSpace: boolean,
-  { submittedAt, endedAt }: { readonly submittedAt: number; readonly endedAt: number },
-): Attempt {
-  const { status, signal, started, timedOut } = exit;
-  const job = typeof view === 'object' ? view : undefined;
-  return {
-    status,
-    signal,
-    started,
-    timedOut,
-    loss: wasLost(exit, view) ? 'host' : lacksSpace ? 'space' : undefined,
-    totals: exit.totals ?? totalsOf(job),
-    isOutOfMemory: job?.cause === 'memory',
-    host: job === undefined || wasRefused(exit, view) ? '-' : job.host,
-    startedAt: job ? Date.parse(job.started) : submittedAt,
-    endedAt,
-  };
-}
-
-/** With these results the deputy may have ended before its job did, and the agent has not told. */
-function mayStillRun({ status, signal, timedOut, isLost }: Ending, view: FinalView): boolean {
-  return view === 'unknown' && !isLost && ([PLUMPOS_FAILED, KILLED].includes(status) || signal === SIGKILL || timedOut);
-}
-
-function lossText({ loss, host }: Attempt): string {
-  if (loss === 'space') return 'has met a full disk';
-  return host === '-' ? 'was lost' : `was lost on ${host}`;
 }
 
 function addError({ captures: [, stderr] }: JobOutput, line: string): void {
@@ -261,11 +246,6 @@ function addError({ captures: [, stderr] }: JobOutput, line: string): void {
 /** Unlike `process.cwd`, it follows a renaming and does not fail after a deletion. */
 function workingDirectory(): string {
   return readlinkSync('/proc/self/cwd');
-}
-
-function totalsOf(job: JobView | undefined): JobTotals | undefined {
-  if (job?.elapsedMs === undefined || job.cause === 'unstarted') return undefined;
-  return { elapsedMs: job.elapsedMs, cpuMs: job.cpuMs, peakBytes: job.peakBytes ?? 0 };
 }
 
 /** The agent of this PC has stopped, or has left its cluster. */

@@ -13,6 +13,8 @@ import { type OptionValues, readOptionValues } from './option-values.ts';
 import type { Job, Plan } from './pending-jobs.ts';
 import { PipeBlocks } from './input/pipe-blocks.ts';
 import { fittingJobs, type Place } from './place.ts';
+import type { JobInput, Notation } from './shell/placeholders.ts';
+import { tagTemplate } from './shell/tag-template.ts';
 
 export type Settings = Omit<BatchOptions, keyof OptionValues> & OptionValues;
 
@@ -44,7 +46,7 @@ export function readRequest(options: BatchOptions, words: readonly string[], io:
   const settings = settingsOf(request);
   if (settings.pipe && request.sources.length > 0)
     throw new PlumpError('PLUMP_USAGE', '--pipe reads stdin and takes no lists of arguments');
-  if (!hasNames(settings)) templateOf(request, settings, undefined, io);
+  if (!hasNames(settings)) templatesOf(request, settings, undefined, io);
   return request;
 }
 
@@ -60,7 +62,7 @@ export async function openBatch(request: BatchRequest, place: Place, io: Io): Pr
   io.signal.addEventListener('abort', () => input[Symbol.dispose](), { once: true });
   const names = hasNames(settings) && input instanceof ArgumentLists ? await input.readHeaders() : undefined;
   io.signal.throwIfAborted();
-  const template = templateOf(request, settings, names, io);
+  const { template, tagOf } = templatesOf(request, settings, names, io);
   const spreadOver = settings.multiple
     ? (request.spreadOver ?? settings.jobs?.(fittingJobs(place)) ?? fittingJobs(place, settings.cores))
     : undefined;
@@ -69,6 +71,7 @@ export async function openBatch(request: BatchRequest, place: Place, io: Io): Pr
   const planWith = (log: JobLog | undefined): Plan => ({
     source,
     template,
+    tagOf,
     dropsArguments: settings.rowsPerJob === 0,
     earlier({ seq, command, inputBytes }: Job) {
       const exit = log?.earlier(seq, command, inputBytes);
@@ -90,12 +93,12 @@ function hasNames({ header, pipe }: Settings): boolean {
   return header !== undefined && !pipe;
 }
 
-function templateOf(
+function templatesOf(
   { command, sources }: BatchRequest,
   settings: Settings,
   names: readonly string[] | undefined,
   io: Io,
-): CommandTemplate {
+): Pick<Plan, 'template' | 'tagOf'> {
   const { pipe, quote, multiple, rowsPerJob } = settings;
   const hasColumns = settings.colsep !== undefined || settings.csv || settings.header !== undefined;
   const width = names?.length ?? (hasColumns ? Number.POSITIVE_INFINITY : Math.max(1, sources.length));
@@ -107,7 +110,12 @@ function templateOf(
     names,
     maxPosition: pipe ? 0 : multiple || rowsPerJob !== undefined ? Number.POSITIVE_INFINITY : width,
   };
-  return new CommandTemplate(command, options, io.env);
+  return { template: new CommandTemplate(command, options, io.env), tagOf: tagsOf(settings, options) };
+}
+
+function tagsOf({ tag, tagstring }: Settings, notation: Notation): Plan['tagOf'] {
+  if (tagstring !== undefined) return tagTemplate(tagstring, notation);
+  return ({ args }: JobInput) => (tag ? `${args.join(' ')}\t` : '');
 }
 
 function openInput({ sources, stdinCopy }: BatchRequest, settings: Settings, io: Io): ArgumentLists | PipeBlocks {

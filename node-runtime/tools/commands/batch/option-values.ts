@@ -23,6 +23,7 @@ export const MAX_JOBS = MAX_JOBS_PER_HOME;
 /** Timers hold 32 bits of milliseconds. */
 const MAX_TIME_MS = 24 * 86_400_000;
 const UNIT_MS: Readonly<Record<string, number>> = { '': 1000, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+const MAX_NICE = 19;
 const NOT_WITH_PIPE = ['null', 'colsep', 'csv', 'trim', 'link', 'multiple'] as const;
 
 /** @throws PlumpError PLUMP_USAGE */
@@ -35,8 +36,9 @@ export function readOptionValues(options: BatchOptions): OptionValues {
   // GNU parallel gives these forms other meanings.
   if (results !== undefined && /^-$|\.(csv|tsv|json)$|\{.*\}/i.test(results))
     throw invalid('results', 'a directory without placeholders', results);
+  if ((options.nice ?? 0) > MAX_NICE) throw invalid('nice', `0 to ${MAX_NICE}`, `${options.nice}`);
   if (options.replace === '') throw invalid('replace', 'a text', '');
-  const valued = (['cores', 'mem', 'checkpoint', 'only', 'not', 'needs'] as const).flatMap((name) =>
+  const valued = (['cores', 'mem', 'checkpoint', 'only', 'not', 'needs', 'net'] as const).flatMap((name) =>
     options[name] === undefined ? [] : [`--${name}=${options[name]}`],
   );
   const flags = (['scratch', 'same-cpu', 'own-hostname'] as const)
@@ -66,7 +68,8 @@ function checkCombination(options: BatchOptions): void {
     throw refuse('--pipe needs at least one line for each job');
 }
 
-function parseJobs(text: string): (cpus: number) => number {
+/** Returns the value of -j on a number of CPUs. @throws PlumpError PLUMP_USAGE */
+export function parseJobs(text: string): (cpus: number) => number {
   const [, sign, digits, percent] = /^(?:([+-])(?!.*%))?(\d+(?:\.\d+(?=%))?)(%)?$/.exec(text) ?? [];
   if (digits === undefined) throw invalid('jobs', 'a number, as 8, or a share of the CPUs, as 50%, +1 or -1', text);
   const number = Number(digits);

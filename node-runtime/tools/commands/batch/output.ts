@@ -4,11 +4,15 @@ import { withoutControls } from '../../../common/base/controls.ts';
 import { messageOf, PlumpError } from '../../../common/base/errors.ts';
 import { SerialQueue } from '../../../common/base/serial-queue.ts';
 import { CHUNK_BYTES, NEWLINE, Spool } from './spool.ts';
+import type { Piece } from '../../client/store/sweep-job-output.ts';
 
 const REDRAW_MS = 500;
 const ERASE_LINE = '\r\x1b[K';
 /** Limits what the tags add to one piece of output that consists of empty lines. */
 const MAX_TAGGED_BYTES = 2 ** 22;
+
+/** A job that prints while it runs can have very many pieces, of which this many are kept. */
+const MAX_PIECES = 1000;
 
 /** What is printed before a job has ended: nothing, its whole lines, or everything. */
 export type Buffering = 'job' | 'line' | 'none';
@@ -38,10 +42,16 @@ export class JobOutput implements Disposable {
   /** The byte string that starts each line. */
   readonly tag: string;
   readonly #keepsAllTries: boolean;
+  readonly #files: readonly string[];
   /** stdout and stderr, once the job has been tried. */
   captures: readonly Capture[] = [];
+  /** Where it was printed in the files of a detached sweep. */
+  readonly pieces: Piece[] = [];
+  hasAllPieces = true;
 
-  constructor(tag: string, keepsAllTries: boolean) {
+  /** @param files names for the captures, which then outlast this object */
+  constructor(tag: string, keepsAllTries: boolean, files: readonly string[] = []) {
+    this.#files = files;
     this.tag = tag;
     this.#keepsAllTries = keepsAllTries;
   }
@@ -50,8 +60,17 @@ export class JobOutput implements Disposable {
   nextTry(): readonly Spool[] {
     if (!this.#keepsAllTries) this[Symbol.dispose]();
     for (const capture of this.captures) capture.tryStart = capture.size;
-    while (this.captures.length < 2) this.captures = [...this.captures, new Capture()];
+    while (this.captures.length < 2) this.captures = [...this.captures, new Capture(this.#files[this.captures.length])];
     return this.captures;
+  }
+
+  addPiece(stream: number, start: number, end: number): void {
+    const [lastStream, lastStart = start, lastEnd] = this.pieces.at(-1) ?? [];
+    if (lastStream === stream && lastEnd === start) this.pieces.splice(-1, 1, [stream, lastStart, end]);
+    else if (this.pieces.push([stream, start, end]) > MAX_PIECES) {
+      this.pieces.shift();
+      this.hasAllPieces = false;
+    }
   }
 
   /** Returns the ends of the last try's stdout and stderr as byte strings. */
@@ -85,6 +104,7 @@ export interface Bar {
 export class Output implements Disposable {
   readonly #streams: readonly [stdout: Stream, stderr: Stream];
   readonly #bar: Bar | undefined;
+  readonly #sizeOf: ((stream: number) => number) | undefined;
   readonly #timer: NodeJS.Timeout | undefined;
   readonly #queue = new SerialQueue();
   readonly #warnings = new Set<string>();
@@ -92,7 +112,9 @@ export class Output implements Disposable {
   /** The cursor is behind a job's unfinished line, which the bar must not overwrite. */
   #midLine = false;
 
-  constructor(stdout: Stream, stderr: Stream, bar: Bar | undefined) {
+  /** @param sizeOf returns the size of the file behind a stream, if the jobs are to know where their output is */
+  constructor(stdout: Stream, stderr: Stream, bar: Bar | undefined, sizeOf?: (stream: number) => number) {
+    this.#sizeOf = sizeOf;
     this.#streams = [stdout, stderr];
     this.#bar = bar;
     this.#timer = bar && setInterval(() => this.#draw(bar), REDRAW_MS);
@@ -110,12 +132,7 @@ export class Output implements Disposable {
     return this.#queue.run(async () => {
       try {
         for (const [index, capture] of job.captures.entries())
-          await this.#copy(
-            capture,
-            wholeLines ? capture.lineEnd : capture.size,
-            job.tag,
-            this.#streams[index] as Stream,
-          );
+          await this.#copy(job, index, wholeLines ? capture.lineEnd : capture.size);
       } catch (cause) {
         throw new PlumpError('PLUMP_DISK', `cannot write the output of a job: ${messageOf(cause)}`, { cause });
       }
@@ -144,7 +161,8 @@ export class Output implements Disposable {
     this.#erase();
   }
 
-  async #copy(capture: Capture, end: number, tag: string, to: Stream): Promise<void> {
+  async #copy(job: JobOutput, stream: number, end: number): Promise<void> {
+    const [{ tag }, capture, to] = [job, job.captures[stream] as Capture, this.#streams[stream] as Stream];
     const pieceBytes = Math.min(CHUNK_BYTES, Math.ceil(MAX_TAGGED_BYTES / tag.length));
     for (const piece of capture.read(capture.printed, end, pieceBytes)) {
       const bytes = tag === '' ? piece : tagged(piece, tag, capture.midLine);
@@ -153,6 +171,8 @@ export class Output implements Disposable {
       this.#erase();
       if (to.isTTY === true || to === this.#streams[1]) this.#midLine = capture.midLine;
       await new Promise<void>((resolve, reject) => to.write(bytes, (error) => (error ? reject(error) : resolve())));
+      const size = this.#sizeOf?.(stream);
+      if (size !== undefined) job.addPiece(stream, size - bytes.length, size);
     }
   }
 

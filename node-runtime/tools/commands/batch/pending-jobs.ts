@@ -18,6 +18,8 @@ export interface Plan {
   readonly template: CommandTemplate;
   /** With -n 0, each row gives a job but no argument. */
   readonly dropsArguments: boolean;
+  /** Returns the byte string that starts each line of the job's output. */
+  tagOf(job: JobInput): string;
   /** Returns the result of an earlier run if the job is to be skipped. */
   earlier(job: Job): HostedExit | undefined;
 }

@@ -1,10 +1,11 @@
 // The main loop of a batch: keeps a bounded number of jobs submitted, and prints and logs each one when it ends.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { garbageCollector } from './collect-garbage.ts';
-import type { Persist } from './detachment.ts';
+import type { JobRecords, Persist } from './detachment.ts';
 import type { HostedExit, LogEntry } from './job-log.ts';
 import type { JobRecorder } from './job-recorder.ts';
-import type { Attempt, JobRunner } from './job-runner.ts';
+import type { Attempt } from './attempt.ts';
+import type { JobRunner } from './job-runner.ts';
 import { type Buffering, JobOutput, type Output } from './output.ts';
 import { type Job, pendingJobs, type Plan } from './pending-jobs.ts';
 import type { Progress } from './progress.ts';
@@ -25,8 +26,8 @@ export interface BatchParts {
   /** The user has chosen the window with -j. A job on a silent host may still run, so it counts towards that. */
   readonly isWindowStrict: boolean;
   readonly onStalled: ((count: number) => void) | undefined;
+  readonly records: JobRecords | undefined;
   readonly keepOrder: boolean;
-  readonly tag: boolean;
   readonly buffering: Buffering;
   readonly delayMs: number | undefined;
 }
@@ -96,9 +97,15 @@ export class Batch {
     this.#parts.runner.stop(force);
   }
 
+  /** Checks the window again. */
+  wake(): void {
+    this.#wake();
+  }
+
   #close(): void {
     this.#closed.abort();
     this.#parts.plan.source[Symbol.dispose]();
+    this.#wake();
   }
 
   async #submitAll(): Promise<void> {
@@ -107,13 +114,14 @@ export class Batch {
     const skip = (job: Job, exit: HostedExit) => {
       progress.skipped(job, exit);
       results?.skip(job.seq, job.rows);
+      this.#parts.records?.skipped(job, exit);
     };
     for await (const job of pendingJobs(plan, skip)) {
-      if (delayMs !== undefined)
-        await sleep(Math.max(0, (await runner.lastStart()) + delayMs - Date.now()), undefined, { signal });
-      await this.#until(() => this.#hasRoom(window()));
+      await this.#until(() => signal.aborted || this.#hasRoom(window()));
       // Jobs that end at once would keep the event loop in its poll phase, where it frees no handle and runs no timer.
       await new Promise((resolve) => setImmediate(resolve));
+      if (delayMs !== undefined)
+        await sleep(Math.max(0, (await runner.lastStart()) + delayMs - Date.now()), undefined, { signal });
       if (signal.aborted) return;
       const directory = results && (await persistResult(() => results.claim(job.seq, job.rows)));
       if (signal.aborted) return;
@@ -135,10 +143,10 @@ export class Batch {
   }
 
   #submit(job: Job, directory: readonly string[] | undefined): void {
-    const { plan, runner, keepOrder, tag, buffering } = this.#parts;
-    const output = new JobOutput(tag ? `${job.args.join(' ')}\t` : '', buffering !== 'job');
+    const { plan, runner, keepOrder, buffering, records } = this.#parts;
     let slot = 1;
     while (this.#slots.has(slot)) slot++;
+    const output = new JobOutput(plan.tagOf({ ...job, slot }), buffering !== 'job', records?.filesOf(job.seq));
     this.#slots.add(slot);
     this.#unprinted.add(output);
     this.#collectGarbage();
@@ -167,6 +175,7 @@ export class Batch {
   }
 
   #count(job: Job, attempt: Attempt): void {
+    this.#parts.records?.finished(job, attempt);
     const halt = this.#parts.progress.finished(job, attempt, this.#parts.plan.source.count);
     if (halt === 'now') this.stop(true);
     else if (halt === 'soon') this.#close();
@@ -187,14 +196,15 @@ export class Batch {
     jobOutput: JobOutput,
     directory?: readonly string[],
   ): Promise<void> {
-    const { output, results, persistResult } = this.#parts;
+    const { output, results, persistResult, records } = this.#parts;
     try {
-      if (attempt === undefined || this.#failure !== undefined) return;
+      if (attempt === undefined || this.#failure !== undefined) return records?.interrupted(job, jobOutput);
       // A job that was refused or lost has no result, and its stderr has the reason. `--resume` runs it again.
       const hasResult = attempt.started && attempt.loss === undefined;
       if (directory !== undefined && !hasResult) jobOutput.dropStdout();
       if (directory === undefined || !hasResult) await output.print(jobOutput);
       else await persistResult(() => results?.save(directory, jobOutput.captures));
+      records?.printed(job, jobOutput, hasResult ? directory : undefined);
       if (hasResult) void this.#log({ ...job, ...attempt, outputBytes: jobOutput.captures[0]?.size ?? 0 });
     } catch (error) {
       this.#fail(error);

@@ -1,6 +1,6 @@
 // The temporary files that hold the input and output of a batch's jobs.
 import { randomUUID } from 'node:crypto';
-import { closeSync, fstatSync, ftruncateSync, openSync, readSync, unlinkSync, writeSync } from 'node:fs';
+import { closeSync, existsSync, fstatSync, ftruncateSync, openSync, readSync, unlinkSync, writeSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { getSystemErrorMessage } from 'node:util';
@@ -9,18 +9,22 @@ import { messageOf, PlumpError } from '../../../common/base/errors.ts';
 export const CHUNK_BYTES = 2 ** 16;
 export const NEWLINE = 0x0a;
 
-/** A temporary file without a name, so that nothing is left behind however the batch ends. */
+/** A temporary file. Unless it is given a name, nothing is left behind however the batch ends. */
 export class Spool implements Disposable {
   /** Replaces TMPDIR. */
   static directory: string | undefined;
   readonly fd: number;
 
-  /** @throws PlumpError PLUMP_DISK */
-  constructor() {
-    const file = path.join(Spool.directory ?? os.tmpdir(), `plumpos-batch-${randomUUID()}`);
+  /**
+   * @param name replaces an earlier file. The file is in append mode, so the deputy writes it, and not the job's host.
+   * @throws PlumpError PLUMP_DISK
+   */
+  constructor(name?: string) {
+    const file = name ?? path.join(Spool.directory ?? os.tmpdir(), `plumpos-batch-${randomUUID()}`);
     try {
-      this.fd = openSync(file, 'wx+', 0o600);
-      unlinkSync(file);
+      if (name !== undefined && existsSync(name)) unlinkSync(name);
+      this.fd = openSync(file, name === undefined ? 'wx+' : 'ax+', 0o600);
+      if (name === undefined) unlinkSync(file);
     } catch (cause) {
       throw diskError('create', cause);
     }

@@ -2,14 +2,7 @@
 import { EXIT, PlumpError } from '../../../common/base/errors.ts';
 import { defineVerb } from '../../../common/cli/verb.ts';
 import { agentClient } from '../../client/agent-client.ts';
-import {
-  cellText,
-  csvText,
-  EXPORT_COLUMNS,
-  EXPORT_TABLES,
-  exportRows,
-  jsonText,
-} from '../../../common/display/history-export.ts';
+import { shownRows, csvText, EXPORT_TABLES, exportRows, jsonText } from '../../../common/display/history-export.ts';
 import { tableText } from '../../../common/terminal/table.ts';
 
 const UNIT_MS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
@@ -45,7 +38,7 @@ Root sees the jobs of all users. TIME is an age, such as 90s, 10m, 2h or 7d, or 
     if (period.from > period.to) throw usage(`--since ${values.since} is later than --until ${values.until ?? 'now'}`);
     const rows = await exportRows(agentClient(io.signal).history, table, period);
     if (values.csv || values.json) io.out((values.csv ? csvText : jsonText)(table, rows));
-    else io.out(tableText([EXPORT_COLUMNS[table], ...rows.map((row) => row.map(cellText))]));
+    else io.out(tableText(shownRows(table, rows)));
     return EXIT.done;
   },
 });

@@ -8,6 +8,7 @@ import type { InstalledAgent } from '../../head/head-upgrade.ts';
 import { processState } from '../../../system/linux/process/process-state.ts';
 import { FIRST_DIRECT_PROTOCOL, isLiving, type NodeView } from '../../../common/model/member/member.ts';
 import { PATHS } from '../../../common/model/paths.ts';
+import { shownCommand } from '../../../common/model/job/job-label.ts';
 
 const MAX_LISTED = 20;
 const MAX_COMMAND_LENGTH = 60;
@@ -86,9 +87,9 @@ async function listFromAgent(): Promise<string[]> {
   const { jobs } = agentClient(undefined, { waits: false });
   const [own, guests] = [await jobs.list(), await jobs.guests()];
   return [
-    ...own.map(({ pid, state, host, argv }) => {
+    ...own.map(({ pid, state, host, ...job }) => {
       const where = state === 'queued' ? '' : ` on ${host}`;
-      return `job ${pid} (${state}${where}): ${shorten(argv.join(' '))}`;
+      return `job ${pid} (${state}${where}): ${shorten(shownCommand(job))}`;
     }),
     ...guests.map(({ id, home, command }) => `guest ${id} from ${home}: ${shorten(command)}`),
   ];

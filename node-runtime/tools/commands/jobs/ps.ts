@@ -8,6 +8,7 @@ import type { HostedView, JobView, QueueView, WhyView } from '../../../common/mo
 import type { ProcessView } from '../../../common/model/job/process.ts';
 import { bytesText } from '../../../common/terminal/bytes.ts';
 import { tableText } from '../../../common/terminal/table.ts';
+import { shownCommand } from '../../../common/model/job/job-label.ts';
 
 const MAX_CONCURRENT_QUERIES = 16;
 /** The ps(1) options that openMosix's mps accepted. They are ignored. */
@@ -65,7 +66,7 @@ export function jobsText(jobs: readonly (JobView | ProcessView)[], { use = false
     memoryText(job),
     startText(job.started),
     String(job.moves),
-    commandText(job.argv.join(' ')),
+    commandText(shownCommand(job)),
   ]);
   const titles = ['PID', 'HOST', 'STATE', ...(use ? ['%CPU'] : []), 'CPU', 'MEMORY', 'STARTED', 'NMIGS', 'COMMAND'];
   return tableText([titles, ...rows]);
@@ -78,7 +79,7 @@ function queueText({ length, running, jobs }: QueueView): string {
 }
 
 /** A job with the reasons that it cannot move: its own (`why`) and those of each other member. */
-type ExplainedJob = Pick<JobView, 'pid' | 'host' | 'argv'> & {
+type ExplainedJob = Pick<JobView, 'pid' | 'host' | 'argv' | 'label'> & {
   readonly notAutomatic?: string;
   readonly advice?: string;
   readonly why: readonly string[];
@@ -87,10 +88,10 @@ type ExplainedJob = Pick<JobView, 'pid' | 'host' | 'argv'> & {
 
 /** Returns the table of `ps --why`, with one line per reason. */
 export function whyText(jobs: readonly ExplainedJob[]): string {
-  const rows = jobs.flatMap(({ pid, host, argv, why, members, notAutomatic, advice }) =>
+  const rows = jobs.flatMap(({ pid, host, why, members, notAutomatic, advice, ...job }) =>
     [...linesOf({ reasons: why, members }, notAutomatic), advice ?? []]
       .flat()
-      .map((reason) => [String(pid), host, withoutControls(reason), commandText(argv.join(' '))]),
+      .map((reason) => [String(pid), host, withoutControls(reason), commandText(shownCommand(job))]),
   );
   return tableText([['PID', 'HOST', 'WHY', 'COMMAND'], ...rows]);
 }

@@ -1,5 +1,15 @@
 // The private directory of a running Slurm job, which all its hosts can reach. native/srun/job-directory.c also uses it.
-import { closeSync, constants, fstatSync, globSync, openSync, readSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  constants,
+  fstatSync,
+  globSync,
+  existsSync,
+  openSync,
+  readSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import path from 'node:path';
 import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 import { PATHS } from '../../../common/model/paths.ts';
@@ -59,6 +69,15 @@ export function signalSteps(directory: string, signal: number): void {
 export function noteRefusal(command: string, error: unknown): void {
   const directory = directoryAround(process.pid);
   if (directory !== undefined) appendIn(directory, 'refused', Buffer.from(`${command}: ${errorText(error)}\n`));
+}
+
+/** Asks the supervisor to start the Slurm job around this process again. It needs no store, and so works on any host. */
+export function askForRequeue(): void {
+  writeFileSync(path.join(directoryAround(process.pid) ?? '', 'requeue'), '', { flush: true });
+}
+
+export function asksForRequeue(directory: string): boolean {
+  return existsSync(path.join(directory, 'requeue'));
 }
 
 export function readRefusal(directory: string): string | undefined {

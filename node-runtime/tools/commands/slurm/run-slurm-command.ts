@@ -9,7 +9,7 @@ import type { SLURM_COMMANDS } from '../../../common/model/job/submission.ts';
 import { type Arguments, getopt } from './getopt.ts';
 import { noteRefusal } from './job-directory.ts';
 import { losesWork } from './lost-work.ts';
-import { sacct } from './sacct.ts';
+import { sacct } from './sacct/sacct.ts';
 import { sbatch } from './sbatch.ts';
 import { scancel } from './scancel.ts';
 import { scontrol } from './scontrol.ts';

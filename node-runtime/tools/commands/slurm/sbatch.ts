@@ -118,6 +118,7 @@ async function submit(job: CheckedJob, runOptions: readonly string[], directory:
     awaitsJobs: job.awaitsJobs,
     cancelsIfBlocked: job.cancelsIfBlocked,
     requeues: options.requeue !== undefined,
+    refusesRequeue: options['no-requeue'] !== undefined,
   };
   const submission = { host: homeName(), cwd: io.cwd, array };
   const env = { ...job.env, ...submissionVariables(definition, needs, options, submission) };
@@ -127,8 +128,9 @@ async function submit(job: CheckedJob, runOptions: readonly string[], directory:
     if (dependency !== undefined) checkDependency(store, dependency);
     store.run('INSERT INTO jobs VALUES (?, ?, ?)', number, Date.now(), JSON.stringify(definition));
     store.addLaunch(number, launch);
-    for (const [offset, index] of indexes.entries())
-      store.run('INSERT INTO tasks (id, number, arrayIndex) VALUES (?, ?, ?)', number + offset, number, index);
+    const addTask = 'INSERT INTO tasks (id, number, arrayIndex, isHeld) VALUES (?, ?, ?, ?)';
+    const isHeld = Number(options.hold !== undefined);
+    for (const [offset, index] of indexes.entries()) store.run(addTask, number + offset, number, index, isHeld);
   });
   return number;
 }

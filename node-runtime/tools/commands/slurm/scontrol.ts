@@ -13,6 +13,7 @@ import { existingStore } from './store-in-job.ts';
 import { idsOf, tasksOfIds } from './task-filter.ts';
 import { ENDED_MS, endOf, type Line, linesOf, memoryText, spanText, timeText } from './task-lines.ts';
 import { idText, PARTITION, readTasks } from './tasks.ts';
+import { steerTasks, TASK_ACTIONS } from './steer-tasks.ts';
 
 const CONFIG = {
   ClusterName: PARTITION,
@@ -24,7 +25,7 @@ const CONFIG = {
 };
 
 export const scontrol = defineSlurmCommand({
-  words: 'show job [ID] | show hostnames [LIST] | show config',
+  words: 'show job [ID] | show hostnames [LIST] | show config | hold ID… | release ID… | requeue ID…',
   options: {
     oneliner: { type: 'flag', short: 'o', help: 'print each job on one line' },
     details: { type: 'flag', short: 'd', help: 'ignored' },
@@ -35,7 +36,9 @@ export const scontrol = defineSlurmCommand({
     const [entity = '', value] = words.length === 1 ? (words[0] ?? '').split('=') : words;
     const shows = (name: string, minLength: number) =>
       verb.toLowerCase() === 'show' && entity.length >= minLength && name.startsWith(entity.toLowerCase());
-    if (shows('jobs', 1) || shows('jobid', 4)) {
+    const action = TASK_ACTIONS.find((name) => name === verb.toLowerCase());
+    if (action !== undefined) await steerTasks(action, words);
+    else if (shows('jobs', 1) || shows('jobid', 4)) {
       const separator = given.oneliner === undefined ? '\n   ' : ' ';
       const texts = (await findJobs(value, io)).map((line) => describe(line).join(separator));
       io.out(`${texts.join(given.oneliner === undefined ? '\n\n' : '\n') || 'No jobs in the system'}\n`);
@@ -48,8 +51,8 @@ export const scontrol = defineSlurmCommand({
 });
 
 function refusal(verb: string, entity: string): Error {
-  const message = `'${verb} ${entity}' is refused: PlumpOS has only 'show job', 'show hostnames' and 'show config'`;
-  return usage(verb.startsWith('requeue') ? `${message}; let the job submit its file again with sbatch` : message);
+  const known = "'show job', 'show hostnames', 'show config', 'hold', 'release' and 'requeue'";
+  return usage(`'${verb} ${entity}' is refused: PlumpOS has only ${known}`);
 }
 
 function linesText(lines: readonly string[]): string {

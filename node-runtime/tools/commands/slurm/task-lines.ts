@@ -25,12 +25,13 @@ export async function linesOf(store: Store | undefined, tasks: readonly Task[], 
   const storeTrouble = store?.trouble;
   const reasons = new Map<number, string>();
   const isFolded = ({ state, arrayIndex }: Task) => foldsArrays && state === 'PENDING' && arrayIndex !== null;
-  const groups = Map.groupBy(tasks, (task) => (isFolded(task) ? -task.number : task.id));
+  const groups = Map.groupBy(tasks, (task) => (isFolded(task) ? `${task.number} ${task.isHeld}` : task.id));
   return [...groups.values()].map((group) => {
     const task = group[0] as Task;
     const { number, state, started, ended, pid, definition } = task;
     if (state === 'PENDING' && !reasons.has(number))
       reasons.set(number, pendingReason(store as Store, task, storeTrouble));
+    const waitReason = task.isHeld === 1 ? 'JobHeldUser' : reasons.get(number);
     const indexes = isFolded(task)
       ? indexesText(
           group.map(({ arrayIndex }) => arrayIndex ?? 0),
@@ -42,7 +43,7 @@ export async function linesOf(store: Store | undefined, tasks: readonly Task[], 
       shownId: indexes === undefined ? idText(task) : `${number}_[${indexes}]`,
       shownIndex: indexes ?? `${task.arrayIndex ?? 'N/A'}`,
       host: (isRunning(task) ? hosts.get(pid ?? 0) : undefined) ?? task.host,
-      reason: (state === 'PENDING' ? reasons.get(number) : task.reason) ?? 'None',
+      reason: (state === 'PENDING' ? waitReason : task.reason) ?? 'None',
       seconds: started === null ? 0 : Math.max(0, Math.floor(((ended ?? Date.now()) - started) / 1000)),
     });
   });

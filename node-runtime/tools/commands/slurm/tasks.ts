@@ -51,6 +51,8 @@ export interface Definition {
   readonly awaitsJobs?: boolean;
   readonly cancelsIfBlocked: boolean;
   readonly requeues: boolean;
+  /** It has --no-requeue, which also forbids `scontrol requeue`. */
+  readonly refusesRequeue?: boolean;
 }
 
 /** The row of a Slurm job in the table `launches`. */
@@ -74,6 +76,12 @@ export interface TaskRow {
   readonly arrayIndex: number | null;
   readonly state: State;
   readonly restarts: number;
+  /** The restarts that `scontrol requeue` has caused. They have no limit. */
+  readonly askedRestarts: number;
+  /** 1 from `scontrol requeue` until the present try has ended. */
+  readonly isRequeuing: number;
+  /** 1 while it must not start. */
+  readonly isHeld: number;
   /** The PID of its deputy, once it has started. */
   readonly pid: number | null;
   readonly started: number | null;
@@ -134,6 +142,15 @@ export function cancelTasks(store: Store, tasks: readonly TaskRow[]): void {
     store,
     tasks.map(({ number }) => number),
   );
+}
+
+/** Puts an ended task, or one whose try has just ended, back into the queue. Call it in a transaction. */
+export function restartTask(store: Store, id: number): void {
+  const sql = `UPDATE tasks SET state = 'PENDING', restarts = restarts + 1, askedRestarts = askedRestarts + 1,
+    isRequeuing = 0, pid = NULL, started = NULL, ended = NULL, status = NULL, signal = NULL, host = NULL, cpuMs = NULL,
+    peakBytes = NULL, reason = NULL WHERE id = ?`;
+  store.run(sql, id);
+  store.run('DELETE FROM steps WHERE id = ?', id);
 }
 
 /** Returns the id that users see: `12`, or `12_3` in an array. */

@@ -47,6 +47,5 @@ export const REFUSED_OPTIONS: OptionTable = yielding({
   ...tableOf('refused: PlumpOS does not predict when a job ends; use --time', 'deadline:'),
   ...tableOf('refused: name the variables with --export', 'export-file:'),
   ...tableOf('refused: a job runs with your own account and login group', 'uid: gid:'),
-  ...tableOf('refused: nothing could release the job; use --begin or --dependency', 'H,hold'),
   ...tableOf('refused: a job runs on one PC; name it with --nodelist', 'F,nodefile:'),
 });

@@ -6,6 +6,7 @@ import type { Io } from '../../../common/cli/verb.ts';
 import type { Store } from '../../client/store/store.ts';
 import { markOf, OUTPUT_FILES, sweepDirectory, type SweepRow, sweepRow } from '../../client/store/sweep-rows.ts';
 import { noticePrinter } from './sweep-notices.ts';
+import { JobOutputReader, type Part } from '../../client/store/sweep-job-output.ts';
 
 const POLL_INTERVAL_MS = 250;
 
@@ -34,6 +35,27 @@ export async function printOutput(store: Store, number: number, follows: boolean
     printNotices(row);
     if (!follows || row.ended !== null) return;
   }
+}
+
+/** Prints the output of one job, also while it runs. With `follows`, it awaits the job's end. */
+export async function printJobOutput(
+  store: Store,
+  [number, seq]: readonly [number, number],
+  follows: boolean,
+  io: Io,
+): Promise<void> {
+  using reader = new JobOutputReader(store, number, seq);
+  for (let told: string | undefined; ; await sleep(POLL_INTERVAL_MS, undefined, { signal: io.signal })) {
+    const parts = reader.next();
+    if (reader.notice !== undefined && reader.notice !== told) io.err(`plumpos: ${reader.notice}`);
+    told = reader.notice;
+    for (const part of parts) await copyPart(part, io.signal);
+    if (!follows || reader.isComplete) return;
+  }
+}
+
+async function copyPart({ stream, fd, start, end }: Part, signal: AbortSignal): Promise<void> {
+  await copy(`/proc/self/fd/${fd}`, { start, end }, stream === 0 ? process.stdout : process.stderr, signal);
 }
 
 /** Whether the file may have output that a later try has replaced, or that is out of order. */

@@ -22,7 +22,9 @@ export function reopenSweep(store: Store, number: number): boolean {
   const options = { ...launch.request.options, joblog: row.joblog, 'resume-failed': true };
   store.addLaunch(number, { ...launch, request: { ...launch.request, options }, logBytes: logBytes + lines.length });
   store.run('DELETE FROM endedLaunches WHERE number = ?', number);
+  store.run("DELETE FROM sweepJobs WHERE number = ? AND state != 'done'", number);
   const reopen = `UPDATE sweeps SET state = 'waiting', done = done - failed, failed = 0, isCancelled = 0, isRetried = 1,
+    isPaused = 0, kills = '[]',
     ended = NULL, status = NULL, text = NULL, programs = ? WHERE number = ?`;
   store.run(reopen, JSON.stringify(programsForRetry(programsIn(row))), number);
   return true;

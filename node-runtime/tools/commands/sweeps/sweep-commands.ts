@@ -6,14 +6,15 @@ import { durationText } from '../../../common/base/duration.ts';
 import { EXIT, PlumpError } from '../../../common/base/errors.ts';
 import { pollUntil } from '../../../common/base/poll-until.ts';
 import type { Io } from '../../../common/cli/verb.ts';
-import { Store } from '../../client/store/store.ts';
+import type { Store } from '../../client/store/store.ts';
 import { listSweeps, type SweepRow, sweepDirectory, sweepRow, sweepView } from '../../client/store/sweep-rows.ts';
 import type { SweepView } from '../../../common/model/job/submission.ts';
 import { tableText } from '../../../common/terminal/table.ts';
-import { printOutput } from './follow-output.ts';
+import { printJobOutput, printOutput } from './follow-output.ts';
 import type { SweepLaunch } from './submit-sweep.ts';
 import { reopenSweep } from './retry-sweep.ts';
 import { editNotices, noticePrinter } from './sweep-notices.ts';
+import { numbersOf, storeWith } from './sweep-numbers.ts';
 
 const POLL_INTERVAL_MS = 250;
 /** A cancelled job gets 3 s to end. A sweep takes longer only if the agent is stopped or a host is silent. */
@@ -33,10 +34,17 @@ export function list(json: boolean, io: Io): number {
   return EXIT.done;
 }
 
-export async function output(words: readonly string[], follows: boolean, io: Io): Promise<number> {
+export async function output(
+  words: readonly string[],
+  seq: number | undefined,
+  follows: boolean,
+  io: Io,
+): Promise<number> {
   const [number = 0] = numbersOf(words);
   using store = storeWith([number]);
-  await printOutput(store, number, follows, io);
+  await (seq === undefined
+    ? printOutput(store, number, follows, io)
+    : printJobOutput(store, [number, seq], follows, io));
   return EXIT.done;
 }
 
@@ -93,7 +101,7 @@ export async function remove(words: readonly string[], io: Io): Promise<number> 
     // The files go first, because a full disk has no room for the change of the database.
     rmSync(sweepDirectory(store, number), { recursive: true, force: true });
     store.transaction(() => {
-      for (const table of ['sweeps', 'launches', 'endedLaunches', 'outputs'])
+      for (const table of ['sweeps', 'launches', 'endedLaunches', 'outputs', 'sweepJobs'])
         store.run(`DELETE FROM ${table} WHERE number = ?`, number);
     });
   }
@@ -123,29 +131,13 @@ async function untilAll(
   return (await pollUntil(() => numbers.every(isDone), polling)) === true;
 }
 
-function numbersOf(words: readonly string[]): number[] {
-  const wrong = words.find((word) => !/^[1-9]\d{0,14}$/.test(word));
-  if (words.length > 0 && wrong === undefined) return words.map(Number);
-  throw new PlumpError(
-    'PLUMP_USAGE',
-    wrong === undefined ? "a sweep's number is required" : `'${wrong}' is not a sweep's number`,
-  );
-}
-
-/** @throws PlumpError PLUMP_REFUSED if the user lacks one of these sweeps */
-function storeWith(numbers: readonly number[]): Store {
-  const store = Store.existing();
-  for (const number of numbers) sweepRow(store, number);
-  return store as Store;
-}
-
-function cellsOf({ number, state, done, total, failed, expectedEnd, ended, command }: SweepView): string[] {
+function cellsOf({ number, state, paused, done, total, failed, expectedEnd, ended, command }: SweepView): string[] {
   const seconds = (time: string) => (Date.parse(time) - Date.now()) / 1000;
   const expected = expectedEnd === undefined ? '?' : `in ${durationText(Math.max(0, seconds(expectedEnd)))}`;
   const end = ended === undefined ? expected : `${durationText(Math.max(0, -seconds(ended)))} ago`;
   return [
     `${number}`,
-    state,
+    paused === true ? 'paused' : state,
     `${done}/${total}`,
     `${failed}`,
     end,

@@ -6,6 +6,7 @@ import type { Store } from '../../client/store/store.ts';
 import { markOf, type SweepMark, type SweepRow } from '../../client/store/sweep-rows.ts';
 import type { BeginCommit, Persist } from '../batch/detachment.ts';
 import type { ProgramVersions } from './program-versions.ts';
+import type { SweepJobRecords } from './job-records.ts';
 
 /** The supervisor has opened the output files as these descriptors. */
 const OUTPUTS = [1, 2];
@@ -17,7 +18,7 @@ const OUTPUTS = [1, 2];
 export function commitsOf(
   store: Store,
   number: number,
-  versions: ProgramVersions,
+  { versions, records }: { readonly versions: ProgramVersions; readonly records: SweepJobRecords },
   order: 'seq' | 'start' | undefined,
 ): BeginCommit {
   const pieces: { readonly seq: number; readonly start: number; readonly end: number }[] = [];
@@ -31,7 +32,8 @@ export function commitsOf(
       const mark: SweepMark = { lines, logBytes, outputBytes };
       const group = pieces.slice(0, pieces.indexOf(last) + 1);
       flushOutput();
-      store.transaction(() => {
+      records.transaction(() => {
+        records.markLogged(group.map((piece) => piece.seq));
         const values = [mark, versions.programs].map((value) => JSON.stringify(value));
         store.run('UPDATE sweeps SET mark = ?, programs = ? WHERE number = ?', ...values, number);
         if (order === undefined) return;
@@ -54,6 +56,10 @@ export function outputStream(fd: number, persist: Persist): Writable {
   };
   // The callback of the write gets the error too.
   return new Writable({ write }).on('error', () => {});
+}
+
+export function outputSize(stream: number): number {
+  return fstatSync(OUTPUTS[stream] as number).size;
 }
 
 export function flushOutput(): void {

@@ -8,7 +8,7 @@ import { processIo } from '../../../common/cli/process-io.ts';
 import type { Io } from '../../../common/cli/verb.ts';
 import { fullDiskAmong, lacksSpace } from '../../client/store/full-disk.ts';
 import type { Store } from '../../client/store/store.ts';
-import { programsIn, type SweepRow, sweepRow } from '../../client/store/sweep-rows.ts';
+import { pauseText, programsIn, type SweepRow, sweepRow } from '../../client/store/sweep-rows.ts';
 import { BATCH_OPTIONS } from '../batch/batch-options.ts';
 import type { Detachment, JobWaits, Persist } from '../batch/detachment.ts';
 import { executeBatch } from '../batch/execute-batch.ts';
@@ -22,11 +22,13 @@ import { OpenMembers } from './member-needs.ts';
 import { ProgramVersions } from './program-versions.ts';
 import type { SweepLaunch } from './submit-sweep.ts';
 import { awaitsMembers } from './surroundings.ts';
-import { commitsOf, outputStream, restoreLog, restoreOutput } from './sweep-commits.ts';
+import { commitsOf, outputSize, outputStream, restoreLog, restoreOutput } from './sweep-commits.ts';
 import type { SweepEnd } from './sweep-end.ts';
 import { AWAITS_TURN, mayRun } from './sweep-turns.ts';
 import { SweepWaits } from './sweep-waits.ts';
 import { SpaceShortage } from '../../client/store/space-shortage.ts';
+import { SweepJobRecords } from './job-records.ts';
+import { SweepSteering } from './sweep-steering.ts';
 
 const POLL_INTERVAL_MS = 500;
 const TURN_POLL_MS = 2000;
@@ -46,6 +48,8 @@ export class SweepRun {
   readonly #launch: SweepLaunch;
   readonly #directory: WorkingDirectory;
   readonly #versions: ProgramVersions;
+  readonly #records: SweepJobRecords;
+  readonly #steering: SweepSteering;
   readonly #members = new OpenMembers();
   readonly #stop = new AbortController();
   readonly #clock = systemClock();
@@ -57,7 +61,7 @@ export class SweepRun {
   #isCancelled = false;
   #hasStalledJobs = false;
   /** Set once the jobs run. */
-  #batch: { readonly progress: Progress; readonly begun: number } | undefined;
+  #progress: Progress | undefined;
   #reported: Report = { values: '', holdsTurn: false };
 
   constructor(store: Store, row: SweepRow, launch: SweepLaunch, directory: WorkingDirectory) {
@@ -66,6 +70,8 @@ export class SweepRun {
     this.#launch = launch;
     this.#directory = directory;
     this.#versions = new ProgramVersions(programsIn(row));
+    this.#records = new SweepJobRecords(store, row.number, launch.request.options.results);
+    this.#steering = new SweepSteering(store, row);
     this.#hadMember = launch.known?.hadMember ?? true;
   }
 
@@ -108,12 +114,12 @@ export class SweepRun {
     const row = sweepRow(this.#store, this.#row.number);
     const request = requestOf(this.#launch);
     restoreOutput(row);
-    const place = await this.#untilReady(request);
+    await this.#persist(() => this.#records.restore());
+    const place = (this.#steering.place = await this.#untilReady(request));
     restoreLog(row);
     using batch = await openBatch(request, place, io);
     await using log = await JobLog.open(row.joblog, 'keep', this.#launch.logBytes);
-    const progress = new Progress(batch.settings.halt);
-    this.#batch = { progress, begun: performance.now() };
+    const progress = (this.#progress = new Progress(batch.settings.halt));
     this.#poll();
     return await executeBatch(batch, { log, progress, detached: this.#detachment(batch.settings) }, io);
   }
@@ -142,10 +148,17 @@ export class SweepRun {
     const hasPieces = known !== undefined && isLive === 0 && settings.results === undefined;
     const order = settings['keep-order'] ? 'seq' : 'start';
     const resultsTrouble = () => this.#directory.enter() ?? (known?.results && directoryTrouble(known.results));
+    const [versions, records, steering] = [this.#versions, this.#records, this.#steering];
     return {
+      number,
+      records,
+      gate: steering.gate,
+      limit: () => steering.limit(),
+      onSteered: (listener) => (steering.onChange = () => (this.#progress?.restartEstimate(), listener())),
+      sizeOf: outputSize,
       stdout: outputStream(1, this.#persist),
       stderr: this.#stderr,
-      beginCommit: commitsOf(this.#store, number, this.#versions, hasPieces ? order : undefined),
+      beginCommit: commitsOf(this.#store, number, { versions, records }, hasPieces ? order : undefined),
       persist: this.#persist,
       persistResult: (write) => this.#waits.persist(write, resultsTrouble),
       onStalled: (count) => (this.#hasStalledJobs = count > 0),
@@ -198,19 +211,21 @@ export class SweepRun {
     try {
       this.#isCancelled = sweepRow(this.#store, this.#row.number).isCancelled === 1;
       if (this.#isCancelled) this.#stop.abort();
-      const report = () => this.#report();
-      this.#reported = this.#reported.holdsTurn ? report() : this.#store.transaction(report);
+      this.#steering.gate.update();
+      this.#waits.isPaused = this.#steering.isPaused;
+      this.#reported = this.#records.transaction(() => this.#report());
     } catch {
       // The next commit fails for the same reason.
     }
   }
 
   #report(): Report {
-    const batch = this.#batch;
+    const progress = this.#progress;
     const hasRoom = this.#reported.holdsTurn || mayRun(this.#store, this.#row.number);
-    const reason = this.#waits.reason ?? (hasRoom ? undefined : AWAITS_TURN);
-    if (batch === undefined && reason === undefined) return this.#reported;
-    const { done, failed } = batch?.progress.counts ?? this.#row;
+    const pause = this.#steering.isPaused ? pauseText(this.#row.number) : undefined;
+    const reason = pause ?? this.#waits.reason ?? (hasRoom ? undefined : AWAITS_TURN);
+    if (progress === undefined && reason === undefined) return this.#reported;
+    const { done, failed } = progress?.counts ?? this.#row;
     const state = reason === undefined ? 'running' : 'waiting';
     const values = [
       state,
@@ -220,7 +235,7 @@ export class SweepRun {
       JSON.stringify(this.#versions.programs),
     ];
     if (values.join() === this.#reported.values) return this.#reported;
-    const remainingMs = batch?.progress.remainingMs(this.#row.total, performance.now() - batch.begun);
+    const remainingMs = progress?.remainingMs(this.#row.total);
     const end = remainingMs === undefined || reason !== undefined ? null : Math.round(Date.now() + remainingMs);
     const sql =
       'UPDATE sweeps SET state = ?, text = ?, done = ?, failed = ?, programs = ?, expectedEnd = ? WHERE number = ?';

@@ -17,6 +17,8 @@ export interface Wait extends Disposable {
 export class SweepWaits {
   /** The numbers of the jobs that have started. The end of a wait ends the sweep, so it is put off while there are any. */
   readonly running = new Set<number>();
+  /** A pause has no time limit, and the waits begin anew after it. */
+  isPaused = false;
   readonly #clock: Clock;
   readonly #stop: AbortSignal;
   readonly #reasons = new Map<WaitLimit, string>();
@@ -35,7 +37,7 @@ export class SweepWaits {
     const limit = new WaitLimit(this.#clock);
     const hide = () => void this.#reasons.delete(limit);
     const pause = async (reason: string) => {
-      if (!limit.allowsMore() && this.running.size === 0)
+      if (!this.isPaused && !limit.allowsMore() && this.running.size === 0)
         throw new PlumpError('PLUMP_REFUSED', `the sweep has given up after a wait of 24 hours: ${reason}`);
       this.#reasons.set(limit, reason);
       await sleep(this.#clock, RETRY_DELAY_MS, stop);

@@ -169,7 +169,7 @@ test('an ended job has one record, which only its user and root see, and which C
   t.deepEqual(await history.viewFor(BOB).records('ended', ALWAYS), []);
   t.regex(
     csvText('ended', await exportRows(history.viewFor(ALICE), 'ended', ALWAYS)),
-    /^time,.*\r\n[^,]+Z,0a1b2c3d,4711,1000,n1 n2,500,4000,3900,104857600,137,memory,'=sim a b,used up\r\n$/,
+    /^time,.*\r\n[^,]+Z,0a1b2c3d,4711,1000,n1 n2,500,4000,3900,104857600,137,memory,'=sim a b,used up,\r\n$/,
   );
 });
 
@@ -258,12 +258,12 @@ for (const [name, [damage, marksLeft]] of Object.entries(DAMAGES))
 test('the file of a newer release is left as it is, and one event says so', async (t) => {
   const file = await recorded(t);
   const database = new DatabaseSync(file);
-  database.exec('PRAGMA user_version = 2');
+  database.exec('PRAGMA user_version = 3');
   database.close();
   const before = readFileSync(file);
   const { root, clock, events } = head(file);
   clock.pass(5 * MINUTE);
-  await t.throwsAsync(root.samples(ALWAYS), { message: /has version 2, and this release reads 1/ });
+  await t.throwsAsync(root.samples(ALWAYS), { message: /has version 3, and this release reads 2/ });
   t.regex(events.join('\n'), /^history\.failed: [^\n]*$/);
   t.true(before.equals(readFileSync(file)));
 });

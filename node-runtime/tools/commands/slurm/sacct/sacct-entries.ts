@@ -1,9 +1,9 @@
 // Turns a job into the lines of sacct: its own, and one for each step.
-import type { Store } from '../../client/store/store.ts';
-import { directoriesOf, readSteps, type Step } from './job-directory.ts';
+import type { Store } from '../../../client/store/store.ts';
+import { directoriesOf, readSteps, type Step } from '../job-directory.ts';
 import type { Entry } from './sacct-fields.ts';
-import type { Line } from './task-lines.ts';
-import type { State } from './tasks.ts';
+import type { Line } from '../task-lines.ts';
+import type { State } from '../tasks.ts';
 
 export function stepEntries(store: Store | undefined, job: Entry): Entry[] {
   if (job.started === null) return [];

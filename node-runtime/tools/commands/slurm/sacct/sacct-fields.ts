@@ -1,6 +1,6 @@
 // The columns of sacct.
-import { type Line, memoryText, spanText, timeText } from './task-lines.ts';
-import { PARTITION } from './tasks.ts';
+import { type Line, memoryText, spanText, timeText } from '../task-lines.ts';
+import { PARTITION } from '../tasks.ts';
 
 /** A job's own line, that of its step `batch`, which has what the whole job used, or that of a step of srun. */
 export interface Entry extends Line {

@@ -1,14 +1,14 @@
 // sacct: lists the user's Slurm jobs with their results and what they have used.
-import { withoutControls } from '../../../common/base/controls.ts';
-import { EXIT } from '../../../common/base/errors.ts';
-import { type Given, listOf, usage, yielding } from './getopt.ts';
+import { withoutControls } from '../../../../common/base/controls.ts';
+import { EXIT } from '../../../../common/base/errors.ts';
+import { type Given, listOf, usage, yielding } from '../getopt.ts';
 import { stepEntries } from './sacct-entries.ts';
 import { type Entry, FIELDS, UNITS } from './sacct-fields.ts';
-import { defineSlurmCommand } from './slurm-command.ts';
-import { existingStore } from './store-in-job.ts';
-import { idsOf, taskFilter, tasksOfIds } from './task-filter.ts';
-import { linesOf, timeText } from './task-lines.ts';
-import { readTasks } from './tasks.ts';
+import { defineSlurmCommand } from '../slurm-command.ts';
+import { existingStore } from '../store-in-job.ts';
+import { idsOf, taskFilter, tasksOfIds } from '../task-filter.ts';
+import { linesOf, timeText } from '../task-lines.ts';
+import { readTasks } from '../tasks.ts';
 
 const DEFAULT_FORMAT = 'JobID,JobName,Partition,Account,AllocCPUS,State,ExitCode';
 const BRIEF_FORMAT = 'JobID,State,ExitCode';

@@ -48,21 +48,31 @@ export class SlurmTasks {
     emptySpool();
   }
 
-  /** A job whose dependency is not met is no work, because only another job or a command can change that. */
+  /** A job that is held, or whose dependency is not met, is no work, because only another job or a command can change that. */
   hasWork(): boolean {
     if (this.#runs.size > 0) return true;
+    const unheld = "SELECT 1 FROM tasks WHERE number = ? AND state = 'PENDING' AND NOT isHeld LIMIT 1";
     return this.#openJobs().some((job) => {
+      if (this.#store.all(unheld, job.number).length === 0) return false;
       const outcome = outcomeOf(this.#store, job);
       return outcome === 'met' || (outcome === 'never' && job.definition.cancelsIfBlocked);
     });
   }
 
   check(): void {
-    for (const run of this.#runs.values()) run.checkTimeLimit();
+    for (const [id, run] of this.#runs) {
+      run.checkTimeLimit();
+      // The request is on the disk before the job is ended, so that it outlasts a power cut.
+      if (run.asksForRequeue && this.#store.run('UPDATE tasks SET isRequeuing = 1 WHERE id = ?', id) > 0) run.requeue();
+    }
     const { version } = this.#store;
     if (version === this.#version && Date.now() < this.#nextBegin) return;
-    const isCancelled = "SELECT 1 FROM tasks WHERE id = ? AND state IN ('CANCELLED', 'COMPLETING')";
-    for (const [id, run] of this.#runs) if (this.#store.all(isCancelled, id).length > 0) run.cancel();
+    for (const [id, run] of this.#runs) {
+      const [row] = this.#store.all<TaskRow>('SELECT * FROM tasks WHERE id = ?', id);
+      const isWithdrawn = row?.isHeld === 1 && !run.hasStarted;
+      if (isWithdrawn || row?.state === 'CANCELLED' || row?.state === 'COMPLETING') run.cancel();
+      else if (row?.isRequeuing === 1) run.requeue();
+    }
     const hasCancelled = this.#submitReady();
     this.#version = hasCancelled ? undefined : version;
   }
@@ -111,7 +121,7 @@ export class SlurmTasks {
     const active = [...this.#runs.values()].filter(({ task }) => task.number === job.number).length;
     const count = Math.min(room, (job.definition.maxRunning ?? Infinity) - active);
     if (count <= 0) return 0;
-    const sql = "SELECT * FROM tasks WHERE number = ? AND state = 'PENDING' ORDER BY id LIMIT ?";
+    const sql = "SELECT * FROM tasks WHERE number = ? AND state = 'PENDING' AND NOT isHeld ORDER BY id LIMIT ?";
     const rows = this.#store.all<TaskRow>(sql, job.number, count + active).filter(({ id }) => !this.#runs.has(id));
     const launch = rows.length > 0 ? this.#store.launchOf<JobLaunch>(job.number) : undefined;
     if (launch === undefined) return 0;

@@ -52,7 +52,8 @@ export function emptySpool(): void {
 function removeDirectory(directory: string): void {
   try {
     rmdirSync(path.join(directory, 'tmp'));
-    for (const name of ['job.json', 'steps', 'signals', 'refused']) rmSync(path.join(directory, name), { force: true });
+    for (const name of ['job.json', 'steps', 'signals', 'refused', 'requeue'])
+      rmSync(path.join(directory, name), { force: true });
     rmdirSync(directory);
   } catch {
     spawn('/bin/sh', ['-c', REMOVE, directory], { stdio: 'ignore' }).on('error', () => {});

@@ -1,6 +1,6 @@
 // The supervisor's writes to the table `tasks`.
 import type { Store } from '../../../client/store/store.ts';
-import { type JobLaunch, readTasks, removeEndedLaunches, type Task } from '../tasks.ts';
+import { type JobLaunch, readTasks, removeEndedLaunches, restartTask, type Task } from '../tasks.ts';
 import { noteInLog } from './task-files.ts';
 import { HOME_DOWN, lossNotice, type Result } from './task-run.ts';
 
@@ -9,19 +9,22 @@ const MAX_RESTARTS = 5;
 /** sacct remembers a job for this long after the last of its tasks has ended. */
 const KEPT_MS = 30 * 86_400_000;
 
-/** Returns false if the task has been cancelled. Once this is on the disk, the task never starts again unasked. */
+/** Returns false if the task has been cancelled or held. Once this is on the disk, the task never starts again unasked. */
 export function recordStart(store: Store, { id }: Task, pid: number): boolean {
-  const sql = "UPDATE tasks SET state = 'RUNNING', pid = ?, started = ? WHERE id = ? AND state = 'PENDING'";
+  const sql =
+    "UPDATE tasks SET state = 'RUNNING', pid = ?, started = ? WHERE id = ? AND state = 'PENDING' AND NOT isHeld";
   return store.run(sql, pid, Date.now(), id) === 1;
 }
 
-function mayRequeue({ restarts, definition }: Task): boolean {
-  return definition.requeues && restarts < MAX_RESTARTS;
+function mayRequeue({ restarts, askedRestarts, definition }: Task): boolean {
+  return definition.requeues && restarts - askedRestarts < MAX_RESTARTS;
 }
 
 /** A task that has been cancelled meanwhile ends as CANCELLED, whatever its result is. Call it in a transaction. */
 export function recordResult(store: Store, task: Task, result: Result): void {
   const { id, number, restarts } = task;
+  const isAsked = "SELECT 1 FROM tasks WHERE id = ? AND state = 'RUNNING' AND (isRequeuing OR ?)";
+  if (store.all(isAsked, id, Number(result.asksForRequeue === true)).length > 0) return restartTask(store, id);
   const awaitsSpace = result.awaitsSpace === true;
   const requeues = awaitsSpace || (result.isLost === true && mayRequeue(task));
   // The script must learn that it has run before, but further waits for space use up none of its restarts.

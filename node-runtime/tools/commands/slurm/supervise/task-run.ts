@@ -10,17 +10,21 @@ import { type FinalView, finalView, wasLost, wasRefused } from '../../batch/fina
 import { hasFailed, PLUMPOS_FAILED } from '../../batch/job-log.ts';
 import type { Place } from '../../batch/place.ts';
 import { filePath } from '../file-pattern.ts';
-import { readRefusal, readSteps, signalSteps, type Step } from '../job-directory.ts';
+import { asksForRequeue, readRefusal, readSteps, signalSteps, type Step } from '../job-directory.ts';
 import { startVariables, taskVariables } from '../job-variables.ts';
 import { neededCommands } from '../lost-work.ts';
 import { missedCommand } from '../replaced-path.ts';
 import { idText, type JobLaunch, type State, type Task, type TaskRow } from '../tasks.ts';
 import { directoryFault, filesTrouble, TaskFiles } from './task-files.ts';
+import type { JobLabel } from '../../../../common/model/job/job-label.ts';
 
 /** The time between SIGTERM and SIGKILL, which is Slurm's default KillWait. */
 const KILL_WAIT_MS = 30_000;
 /** A deputy that hangs before home's queue, as on a dead mount, holds up the next job for this long. */
 const MAX_ENTRY_MS = 30_000;
+
+/** How the job's log words each reason for which the supervisor ends it. */
+const END_CAUSES = { CANCELLED: '', TIMEOUT: ' DUE TO TIME LIMIT', REQUEUED: ' DUE TO JOB REQUEUE' } as const;
 
 export interface Result
   extends Partial<Pick<TaskRow, 'status' | 'signal' | 'host' | 'cpuMs' | 'peakBytes' | 'reason'>> {
@@ -36,6 +40,8 @@ export interface Result
   readonly fullDirectory?: string;
   /** It runs again once that directory has more space, however often it has been requeued. */
   readonly awaitsSpace?: boolean;
+  /** The job has called `scontrol requeue` for itself. */
+  readonly asksForRequeue?: boolean;
   readonly steps?: readonly Step[];
 }
 
@@ -64,7 +70,7 @@ export class TaskRun {
   #hasWarned = false;
   #isOverdue = false;
   #hasExited = false;
-  #endedAs: 'CANCELLED' | 'TIMEOUT' | undefined;
+  #endedAs: keyof typeof END_CAUSES | undefined;
 
   /**
    * @param recordStart commits the start with the deputy's PID, and returns false if the job must not start
@@ -93,6 +99,16 @@ export class TaskRun {
     this.#end('CANCELLED');
   }
 
+  requeue(): void {
+    this.#end('REQUEUED');
+  }
+
+  /** Whether the running job has called `scontrol requeue` for itself. */
+  get asksForRequeue(): boolean {
+    const isRunning = this.hasStarted && this.#endedAs === undefined;
+    return isRunning && this.#files !== undefined && asksForRequeue(this.#files.directory.path);
+  }
+
   checkTimeLimit(): void {
     const [{ minutes }, { warning }] = [this.task.definition, this.#launch];
     if (minutes === undefined || this.#startedAt === undefined || this.#isOverdue) return;
@@ -105,11 +121,11 @@ export class TaskRun {
     else if (this.#files !== undefined) signalSteps(this.#files.directory.path, warning.signal);
   }
 
-  #end(state: 'CANCELLED' | 'TIMEOUT'): void {
+  #end(state: keyof typeof END_CAUSES): void {
     if (this.#endedAs !== undefined || this.#hasExited) return;
     this.#endedAs = state;
     if (this.#startedAt === undefined) return this.#deputy?.signal('SIGKILL');
-    this.#files?.note(`*** JOB ${idText(this.task)} CANCELLED${state === 'TIMEOUT' ? ' DUE TO TIME LIMIT' : ''} ***`);
+    this.#files?.note(`*** JOB ${idText(this.task)} CANCELLED${END_CAUSES[state]} ***`);
     this.#deputy?.terminate(true, KILL_WAIT_MS);
   }
 
@@ -138,7 +154,7 @@ export class TaskRun {
     let isRunning = false;
     const options = {
       place,
-      task: { array: task.number, key: `${task.id}` },
+      task: { array: task.number, key: `${task.id}`, label: labelOf(task, args) },
       onWarning: (text: string) => (isRunning ? files.note(`warning: ${text}`) : startWarnings.push(text)),
       onStarted: () => (isRunning = true),
       cwd: directory,
@@ -158,7 +174,7 @@ export class TaskRun {
     const result = await this.#withReportsOfJob(this.#resultOf(exit, view), files);
     if (result.isLost === true) files.note(lossNotice(task));
     if (exit.trouble !== undefined && result.trouble === undefined) files.note(exit.trouble);
-    return result;
+    return { ...result, ...(asksForRequeue(files.directory.path) && { asksForRequeue: true }) };
   }
 
   #environment({ directory }: TaskFiles): NodeJS.ProcessEnv {
@@ -184,8 +200,8 @@ export class TaskRun {
     const job: Partial<JobView> = typeof view === 'object' ? view : {};
     const usage = { cpuMs: totals?.cpuMs ?? job.cpuMs ?? null, peakBytes: totals?.peakBytes ?? job.peakBytes ?? null };
     const facts = { status, signal, host: job.host ?? null, ...usage };
-    if (this.#endedAs !== undefined)
-      return { ...facts, state: this.#endedAs, reason: this.#endedAs === 'TIMEOUT' ? 'TimeLimit' : null };
+    if (this.#endedAs === 'TIMEOUT') return { ...facts, state: 'TIMEOUT', reason: 'TimeLimit' };
+    if (this.#endedAs !== undefined) return { ...facts, state: 'CANCELLED', reason: null };
     if (isHomeGone) return { ...facts, ...HOME_DOWN };
     if (job.cause === 'memory') return { ...facts, state: 'OUT_OF_MEMORY', reason: 'OutOfMemory' };
     if (!hasFailed(exit)) return { ...facts, state: 'COMPLETED' };
@@ -213,6 +229,11 @@ export class TaskRun {
     files.note(`the job counts as FAILED, because a command was refused: ${withoutControls(refusal)}`);
     return { ...result, steps, state: 'FAILED', status: 1, reason: 'CommandRefused' };
   }
+}
+
+function labelOf({ number, arrayIndex, definition }: Task, args: readonly string[]): JobLabel {
+  const command = [definition.name, ...args].join(' ');
+  return { kind: 'slurm', number, ...(arrayIndex !== null && { job: arrayIndex }), command };
 }
 
 function launchFailure(cause: string | undefined): Result {
