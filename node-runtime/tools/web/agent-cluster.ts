@@ -3,22 +3,23 @@ import os from 'node:os';
 import path from 'node:path';
 import type { Io } from '../../common/cli/verb.ts';
 import { agentClient } from '../client/agent-client.ts';
-import { listSweeps } from '../client/store/sweep-rows.ts';
 import { LocalRuns } from './local-runs.ts';
 import type { WebCluster } from './web-cluster.ts';
 import type { Refusals } from './wire.ts';
+import { StoreSweeps } from './store-sweeps.ts';
 
 /** @param uid the user who runs the server */
 export function agentCluster(io: Pick<Io, 'env' | 'cwd' | 'signal'>, uid: number): WebCluster {
   const state = io.env['XDG_STATE_HOME'] || path.join(io.env['HOME'] || os.homedir(), '.local/state');
+  const agent = agentClient(io.signal, { waits: false });
   return {
-    ...agentClient(io.signal, { waits: false }),
+    ...agent,
     user: uid === 0 ? 'root' : io.env['USER'] || `uid ${uid}`,
     isDemo: false,
     refusals: refusalsFor(uid),
     now: () => Date.now(),
     niceOf,
-    sweeps: async () => listSweeps(),
+    sweeps: new StoreSweeps(() => agent.jobs.list()),
     runs: new LocalRuns(path.join(state, 'plumpos/output'), io),
   };
 }

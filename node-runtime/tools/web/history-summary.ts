@@ -39,7 +39,7 @@ export async function momentAt(history: HistoryView, time: number, home: string)
   const sample = (await history.samples(period)).at(-1);
   const members = (sample?.members ?? []).map(([name, load, , utilisation]) => ({ name, load, utilisation }));
   const jobs = (await allRecords(history, 'jobs', period)).map(
-    ({ job: id, pid, uid, host, moves, memoryBytes, cpuMs, since, command }): JobRow => ({
+    ({ job: id, pid, uid, host, moves, memoryBytes, cpuMs, since, command, label }): JobRow => ({
       id,
       pid,
       uid,
@@ -47,7 +47,7 @@ export async function momentAt(history: HistoryView, time: number, home: string)
       moves,
       memoryBytes,
       cpuMs,
-      command,
+      command: label || command,
       state: 'running',
       atHome: host === home,
       started: since,

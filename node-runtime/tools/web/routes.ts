@@ -13,7 +13,7 @@ import { historySummary, momentAt } from './history-summary.ts';
 import type { Snapshots } from './snapshots.ts';
 import { startRequestOf } from './start-request.ts';
 import type { WebCluster } from './web-cluster.ts';
-import type { JobDetails, Refusals, StartForm } from './wire.ts';
+import type { JobDetails, Refusals, StartForm, SweepAction, SweepPanel } from './wire.ts';
 
 /** A response that is not JSON. */
 export class Document {
@@ -29,6 +29,7 @@ export class Document {
 export interface RouteContext {
   readonly cluster: WebCluster;
   readonly snapshots: Snapshots;
+  readonly refusals: Refusals;
   /** The options of `plumpos run` that the page offers. */
   readonly runOptions: OptionTable;
   readonly query: URLSearchParams;
@@ -47,6 +48,9 @@ const decodeMigrate = object({ pid, to: text({ max: 256 }) });
 const decodeSignal = object({ pid, signal: choice('SIGSTOP', 'SIGCONT', 'SIGTERM', 'SIGKILL') });
 const decodeNice = object({ pid, nice: integer(-20, 19) });
 const decodeLock = object({ pid, locked: boolean });
+const decodeSweep = object({ number: integer(1) });
+const decodeThrottle = object({ number: integer(1), jobs: text({ max: 16 }) });
+const decodeKill = object({ number: integer(1), job: integer(1) });
 const decodeMark = object({ text: text() });
 
 /** The routes by method and path. */
@@ -60,6 +64,11 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>(
         directory: cluster.runs.directory,
         options: runOptions,
       }),
+    },
+    'GET /api/sweeps/panel': { run: sweepPanel },
+    'GET /api/sweeps/output': {
+      needs: 'change',
+      run: ({ cluster, query }) => cluster.sweeps.output(numberIn(query, 'number'), numberIn(query, 'job')),
     },
     'GET /api/members/wake': { run: ({ cluster }) => cluster.power.known() },
     'GET /api/history': {
@@ -97,6 +106,14 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>(
         return cluster.jobs.steer(request.pid, { locked: request.locked });
       },
     },
+    'POST /api/sweeps/pause': sweepAction((body) => ({ ...decodeSweep(body, REQUEST), action: 'pause' })),
+    'POST /api/sweeps/continue': sweepAction((body) => ({ ...decodeSweep(body, REQUEST), action: 'continue' })),
+    'POST /api/sweeps/throttle': sweepAction((body) => ({ ...decodeThrottle(body, REQUEST), action: 'throttle' })),
+    'POST /api/sweeps/kill': sweepAction((body) => ({ ...decodeKill(body, REQUEST), action: 'kill' })),
+    'POST /api/sweeps/retry': {
+      needs: 'start',
+      ...sweepAction((body) => ({ ...decodeSweep(body, REQUEST), action: 'retry' })),
+    },
     'POST /api/members/ctl': {
       needs: 'settings',
       async run({ cluster, snapshots, body }) {
@@ -116,6 +133,24 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>(
     'POST /api/history/marks': { run: ({ cluster, body }) => cluster.history.mark(decodeMark(body, REQUEST).text) },
   } satisfies Record<string, Route>),
 );
+
+function sweepAction(decode: (body: unknown) => SweepAction & { readonly number: number }): Route {
+  return {
+    async run({ cluster, snapshots, body }) {
+      const request = decode(body);
+      await cluster.sweeps.act(request.number, request);
+      snapshots.noteSweepChange();
+    },
+  };
+}
+
+/** A read-only page may hang on a wall, so it gets no output. */
+async function sweepPanel({ cluster, query, refusals }: RouteContext): Promise<SweepPanel> {
+  const panel = await cluster.sweeps.panel(numberIn(query, 'number'));
+  return refusals.change === undefined
+    ? panel
+    : { ...panel, jobs: panel.jobs.map((job) => ({ ...job, lastLines: [] })) };
+}
 
 /** A job that is queued or has a silent host still has details, and so has one whose history cannot be read. */
 async function jobDetails({ cluster, query }: RouteContext): Promise<JobDetails> {

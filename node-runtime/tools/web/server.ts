@@ -116,11 +116,11 @@ async function answer(site: Site, request: IncomingMessage, response: ServerResp
   const refusal = (changes ? site.refusals.change : undefined) ?? (route.needs && site.refusals[route.needs]);
   if (refusal !== undefined) throw new PlumpError('PLUMP_DENIED', refusal);
   const body = changes ? await readBody(request) : undefined;
-  const { cluster, snapshots } = site;
+  const { cluster, snapshots, refusals } = site;
   send(
     response,
     200,
-    await route.run({ cluster, snapshots, runOptions: offeredOptions(site.runOptions), query, body }),
+    await route.run({ cluster, snapshots, refusals, runOptions: offeredOptions(site.runOptions), query, body }),
   );
   if (changes) site.feed.refresh();
 }

@@ -7,6 +7,7 @@ import type { MemberSettings } from '../../common/model/member/member-control.ts
 import { homeRoleBlocker } from '../../common/model/member/roles.ts';
 import { demandOf } from './efficiency.ts';
 import type { JobRow, LogEntry, MemberRow } from './wire.ts';
+import { shownCommand } from '../../common/model/job/job-label.ts';
 
 const MAX_COMMAND = 500;
 /** A member is shown as crowded from this demand, in percent of its CPUs. */
@@ -59,7 +60,7 @@ function closedReason(node: TypedNode, settings: MemberSettings | undefined): st
 
 export function jobRow(job: JobView): JobRow {
   const { pid, id, uid, state, host, atHome, moves, memoryBytes, cpuMs, cpuPercent, locked } = job;
-  const command = job.argv.join(' ');
+  const command = shownCommand(job);
   return {
     pid,
     id,

@@ -86,6 +86,11 @@ export class Snapshots {
     this.#refreshed.delete('settings');
   }
 
+  /** The next snapshots read the sweeps again. */
+  noteSweepChange(): void {
+    this.#refreshed.delete('sweeps');
+  }
+
   #noteSettings(results: readonly ControlResult[]): void {
     for (const { overlay, settings } of results) if (settings !== undefined) this.#settings.set(overlay, settings);
   }
@@ -119,7 +124,7 @@ export class Snapshots {
       this.#othersQueued = length - jobs.length;
     });
     this.#refresh('sweeps', SWEEPS_INTERVAL_MS, async () => {
-      const all = (await cluster.sweeps()).toReversed();
+      const all = (await cluster.sweeps.list()).toReversed();
       const older = new Set(all.filter(({ ended }) => ended !== undefined).slice(MAX_ENDED_SWEEPS));
       this.#sweeps = all.filter((sweep) => !older.has(sweep));
     });

@@ -7,7 +7,7 @@ import type { NodeView } from '../../common/model/member/member.ts';
 import type { PowerApi } from '../../common/model/member/power.ts';
 import type { Status } from '../../common/model/member/status.ts';
 import type { SweepView } from '../../common/model/job/submission.ts';
-import type { Output, Refusals, RunRow } from './wire.ts';
+import type { Output, Refusals, RunRow, SweepAction, SweepJobOutput, SweepPanel } from './wire.ts';
 
 /** A job to start. */
 export interface StartRequest {
@@ -29,6 +29,15 @@ export interface Runs {
   output(pid: number): Promise<Output>;
 }
 
+/** The detached sweeps of the user who runs the server. Each call throws PlumpError PLUMP_REFUSED for another number. */
+export interface Sweeps {
+  /** Oldest first. */
+  list(): Promise<readonly SweepView[]>;
+  panel(number: number): Promise<SweepPanel>;
+  output(number: number, job: number): Promise<SweepJobOutput>;
+  act(number: number, action: SweepAction): Promise<void>;
+}
+
 export interface WebCluster {
   readonly user: string;
   readonly isDemo: boolean;
@@ -43,8 +52,7 @@ export interface WebCluster {
   control(request: ControlRequest): Promise<readonly ControlResult[]>;
   /** Returns a job's nice value, or undefined if it has ended. */
   niceOf(pid: number): number | undefined;
-  /** Returns the user's detached sweeps, oldest first. */
-  sweeps(): Promise<readonly SweepView[]>;
+  readonly sweeps: Sweeps;
   readonly jobs: {
     list(): Promise<readonly JobView[]>;
     queue(): Promise<Pick<QueueView, 'length' | 'jobs'>>;

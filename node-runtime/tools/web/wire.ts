@@ -4,7 +4,7 @@ import type { HistoryEnd, HistoryMark, HistoryMove, Period } from '../../common/
 import type { JobState, JobView } from '../../common/model/job/job.ts';
 import type { MemberSettings } from '../../common/model/member/member-control.ts';
 import type { MemberState } from '../../common/model/member/member.ts';
-import type { SweepView } from '../../common/model/job/submission.ts';
+import type { SweepDetails, SweepJob, SweepView } from '../../common/model/job/submission.ts';
 
 /** In a larger cluster the overview has no room for charts, so the members' trends are not sent. */
 export const MAX_MEMBERS_WITH_TRENDS = 40;
@@ -141,6 +141,41 @@ export interface Output {
   readonly text: string;
   readonly skippedBytes: number;
 }
+
+/** The grid of a sweep shows this many jobs at most. */
+export const MAX_GRID_JOBS = 250_000;
+/** The list below it has this many jobs of each state at most. */
+export const MAX_LISTED_JOBS = 20;
+
+/** The letter for each state in {@link SweepPanel.grid}. */
+export const GRID_LETTERS = {
+  waiting: '.',
+  done: 'd',
+  running: 'r',
+  slow: 's',
+  failed: 'f',
+  interrupted: 'i',
+} as const;
+
+/** What the page shows of one sweep. */
+export interface SweepPanel extends SweepDetails {
+  /** One letter for each job, from the first on. */
+  readonly grid: string;
+  /** How many jobs had ended, and how many of them had failed, at each time. */
+  readonly timeline: readonly (readonly [time: number, done: number, failed: number])[];
+}
+
+/** One job of a sweep. `facts` is missing if it has not started. */
+export interface SweepJobOutput {
+  readonly facts: Omit<SweepJob, 'lastLines'> | undefined;
+  readonly stdout: Output;
+  readonly stderr: Output;
+}
+
+export type SweepAction =
+  | { readonly action: 'pause' | 'continue' | 'retry' }
+  | { readonly action: 'throttle'; readonly jobs: string }
+  | { readonly action: 'kill'; readonly job: number };
 
 /** One value per entry of {@link HistorySummary.time}. Null marks a gap in the recording. */
 export type Series = readonly (number | null)[];

@@ -20,6 +20,7 @@ import { DEMO_UID, DemoJobs } from './demo-jobs.ts';
 import { demoPower } from './demo-power.ts';
 import { DemoRuns } from './demo-runs.ts';
 import { DemoWorld } from './demo-world.ts';
+import { DemoSweep } from './demo-sweep.ts';
 
 const STEP_MS = 100;
 /** After a longer pause, such as a laptop's sleep, the simulation skips the time instead of catching up. */
@@ -31,12 +32,11 @@ export class DemoCluster implements WebCluster, Disposable {
   readonly world: DemoWorld;
   readonly jobs: DemoJobs;
   readonly runs: DemoRuns;
+  readonly sweeps: DemoSweep;
   readonly power: PowerApi;
   readonly history: HistoryView;
   refusals: Refusals = {};
   checks: readonly Check[] = [];
-  /** The simulator has no detached sweeps. */
-  sweeps: WebCluster['sweeps'] = () => Promise.resolve([]);
   readonly #events: EventRing;
   readonly #metrics = new JobMetrics();
   readonly #recorder: History;
@@ -50,6 +50,7 @@ export class DemoCluster implements WebCluster, Disposable {
     this.world = new DemoWorld(members, (report, isAutomatic) => this.#onMoved(report, isAutomatic));
     this.jobs = new DemoJobs(this.world, (ms) => this.#epoch + ms);
     this.runs = new DemoRuns(this.world, this.jobs);
+    this.sweeps = new DemoSweep(this.world, () => this.now());
     const simulated = this.world.clock;
     const clock: Clock = {
       now: () => simulated.now(),

@@ -1,12 +1,14 @@
 // A job of the demo: the simulator's job, plus what a user sees and changes.
 import { SimJob } from '../../../policy/balance/simulator/sim-job.ts';
 import type { JobState } from '../../../common/model/job/job.ts';
+import type { JobLabel } from '../../../common/model/job/job-label.ts';
 
 /** The head is the home of every job. */
 export const HOME = 0;
 
 export interface DemoJobSpec {
   readonly argv: readonly string[];
+  readonly label?: JobLabel;
   readonly memoryMB: number;
   /** The run time on an idle reference CPU. */
   readonly seconds: number;

@@ -44,6 +44,7 @@ export class DemoJobs {
         cpuMs: Math.round(job.cpuMs),
         started: new Date(this.#wallAt(job.startedMs)).toISOString(),
         argv: job.spec.argv,
+        ...(job.spec.label && { label: job.spec.label }),
         ...(!isQueued && { cpuPercent: this.#world.cpuPercent(job) }),
         ...(job.locked && { locked: true }),
       };
@@ -69,6 +70,7 @@ export class DemoJobs {
       cause: !hasRun ? 'unstarted' : status === 0 ? 'exit' : status > 128 ? 'signal' : 'lost',
       text: '',
       argv: spec.argv,
+      label: spec.label,
     };
   }
 

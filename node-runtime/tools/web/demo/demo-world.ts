@@ -111,6 +111,7 @@ export class DemoWorld implements SimWorld {
     else
       job.queueEntry = this.home.agent?.enqueue?.({
         user: 'demo',
+        batch: spec.label?.kind,
         memoryMB,
         mayBeOn: isAllowed,
         userJobs: () => this.jobs.size,

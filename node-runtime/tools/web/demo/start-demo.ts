@@ -9,6 +9,7 @@ const MIN_PAST_MS = 10_000;
 const MAX_MEMBERS_WITH_FULL_PAST = 16;
 const SWEEP_INTERVAL_MS = 4 * MINUTE_MS;
 const BURST_INTERVAL_MS = 25_000;
+const DETACHED_JOBS = 600;
 const OUTAGE_INTERVAL_MS = 9 * MINUTE_MS;
 /** The owner of this PC keeps guests away, and the other one is switched off now and then. */
 const [BLOCKED, UNRELIABLE] = [7, 4];
@@ -48,6 +49,7 @@ export function startDemo(members: number): DemoCluster {
     void cluster.history.mark(name);
     for (let at = 0; at < 1.35 * cpus; at++) submit(argv(at), memoryMB, 100, 'queue');
   });
+  cluster.sweeps.submit(DETACHED_JOBS);
   every(BURST_INTERVAL_MS, 10_000, (round) => {
     for (let at = 0; at < Math.min(8, cpus / 7); at++) submit(['xz', '-9', `scan-${round}-${at}.tif`], 250, 45, HOME);
   });

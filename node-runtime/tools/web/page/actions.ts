@@ -3,9 +3,9 @@ import { messageOf } from '../../../common/base/errors.ts';
 import type { MoveReport } from '../../../common/model/job/job.ts';
 import type { ControlRequest, ControlResult } from '../../../common/model/member/member-control.ts';
 import type { PowerRequest, PowerResult, WakeRequest, WakeTarget } from '../../../common/model/member/power.ts';
-import type { RunRow, Snapshot } from '../wire.ts';
+import type { RunRow, Snapshot, SweepAction } from '../wire.ts';
 import { download, post } from './api.ts';
-import { countText, millisecondsText } from './format.ts';
+import { countText, millisecondsText, sentence } from './format.ts';
 
 /** The outcome of the last action. */
 export interface Notice {
@@ -27,6 +27,13 @@ const SIGNAL_TEXTS = {
   SIGCONT: ['continue', 'continues'],
   SIGTERM: ['kill', 'was told to end'],
   SIGKILL: ['kill', 'was killed'],
+} as const;
+const SWEEP_OUTCOMES = {
+  pause: 'is paused. Its running jobs finish',
+  continue: 'continues',
+  throttle: 'has the new limit',
+  kill: 'has ended, and counts as failed',
+  retry: 'runs its failed and missing jobs again',
 } as const;
 const MAX_FAILURES_SHOWN = 3;
 
@@ -79,6 +86,14 @@ export class Actions {
       this.open(pid);
       return `Job ${pid} was submitted.`;
     });
+  }
+
+  steerSweep(number: number, { action, ...values }: SweepAction): Promise<boolean> {
+    const what = 'job' in values ? `job ${values.job} of sweep ${number}` : `sweep ${number}`;
+    if (action === 'kill') this.notify({ kind: 'busy', text: `Ending ${what}…` });
+    return this.#run(`${action} ${what}`, () =>
+      post(`sweeps/${action}`, { number, ...values }).then(() => sentence(`${what} ${SWEEP_OUTCOMES[action]}`)),
+    );
   }
 
   /** @param what the change in the words of `plumpos ctl` */

@@ -14,11 +14,13 @@ import { Overview } from './overview/overview.tsx';
 import { PowerDialog } from './settings/power-dialog.tsx';
 import { SettingsView } from './settings/settings-view.tsx';
 import { type FeedState, useFeed } from './use-feed.ts';
+import { SweepsView } from './sweeps/sweeps-view.tsx';
 
 const VIEWS = [
   { name: 'overview', title: 'Overview', View: Overview },
   { name: 'map', title: 'Map', View: MapView },
   { name: 'jobs', title: 'Jobs', View: JobsView },
+  { name: 'sweeps', title: 'Sweeps', View: SweepsView },
   { name: 'settings', title: 'Settings', View: SettingsView },
   { name: 'history', title: 'History', View: HistoryView },
 ] as const;

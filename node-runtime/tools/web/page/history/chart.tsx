@@ -1,4 +1,4 @@
-// One chart of the history. All charts share their cursor, and dragging over one selects a period for all.
+// One chart of the history or of a sweep. All charts share their cursor, and dragging over one selects a period for all.
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import type { Period } from '../../../../common/model/history.ts';
@@ -14,6 +14,7 @@ export const COLOURS = {
   amber: '#e0901a',
   blue: '#3a9be8',
   grey: '#7f8699',
+  red: '#e5485d',
 } as const;
 const GRID = { stroke: '#7f869926', width: 1 };
 const AXIS = { stroke: COLOURS.grey, grid: GRID, ticks: { show: false }, font: '12px system-ui, sans-serif' };
@@ -31,11 +32,11 @@ export interface Line {
 interface ChartProps {
   readonly title: string;
   readonly lines: readonly Line[];
-  readonly summary: HistorySummary;
+  readonly summary: Pick<HistorySummary, 'time' | 'from' | 'to' | 'marks'>;
   /** The time that the slider shows. */
-  readonly moment: number | undefined;
-  onZoom(period: Period): void;
-  onPick(time: number): void;
+  readonly moment?: number | undefined;
+  onZoom?(period: Period): void;
+  onPick?(time: number): void;
 }
 
 export function Chart(props: ChartProps) {
@@ -71,13 +72,13 @@ function optionsOf(width: number, props: () => ChartProps): uPlot.Options {
     plot.over.addEventListener('mousedown', ({ x }) => (pressedAt = x));
     plot.over.addEventListener(
       'mouseup',
-      ({ x, offsetX }) => x === pressedAt && props().onPick(plot.posToVal(offsetX, 'x')),
+      ({ x, offsetX }) => x === pressedAt && props().onPick?.(plot.posToVal(offsetX, 'x')),
     );
   };
   const onSelect = (plot: uPlot) => {
     const { left, width: length } = plot.select;
     if (length < 5) return;
-    props().onZoom({ from: Math.round(plot.posToVal(left, 'x')), to: Math.round(plot.posToVal(left + length, 'x')) });
+    props().onZoom?.({ from: Math.round(plot.posToVal(left, 'x')), to: Math.round(plot.posToVal(left + length, 'x')) });
     plot.setSelect({ left: 0, top: 0, width: 0, height: 0 }, false);
   };
   return {
@@ -92,7 +93,7 @@ function optionsOf(width: number, props: () => ChartProps): uPlot.Options {
     },
     axes: [
       { ...AXIS, size: 28, space: 80, values: (_, times, __, ___, step) => times.map((time) => tickText(time, step)) },
-      { ...AXIS, size: 44, incrs: [1, 10, 100, 1000, 1e4, 1e5].flatMap((power) => [power, 2 * power, 5 * power]) },
+      { ...AXIS, size: 56, incrs: [1, 10, 100, 1000, 1e4, 1e5].flatMap((power) => [power, 2 * power, 5 * power]) },
     ],
     series: [
       { label: 'Time', value: (_, time) => (time === null ? '–' : dateText(time)) },

@@ -41,10 +41,10 @@ const COLUMNS: readonly Column<HistoryEnd>[] = [
   {
     title: 'Command',
     kind: 'wide',
-    value: ({ command }) => command,
-    cell: ({ command, text }) => (
+    value: ({ command, label }) => label || command,
+    cell: ({ command, label, text }) => (
       <>
-        <code title={command}>{command}</code>
+        <code title={label || command}>{label || command}</code>
         {text !== '' && <p class="muted">{sentence(text)}</p>}
       </>
     ),

@@ -1,11 +1,12 @@
 // The details of one job, and the menu of everything that can be done to it.
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import type { HistoryMove } from '../../../../common/model/history.ts';
 import type { JobDetails, JobRow, Output, RunRow } from '../../wire.ts';
 import type { Actions, ViewProps } from '../actions.ts';
 import { withQuery } from '../api.ts';
 import { sizeText, clockText, cpuText, dateText, millisecondsText, MOVE_REASONS, sentence } from '../format.ts';
 import { useFetched } from '../hooks.ts';
+import { OutputText } from '../output-text.tsx';
 import { JobState } from './job-columns.tsx';
 import { detailsPath, refusalOf } from './targets.ts';
 
@@ -179,23 +180,13 @@ function Migrations({ moves }: { readonly moves: readonly HistoryMove[] }) {
   );
 }
 
-/** Follows the end of the output, unless the user has scrolled up. */
 function OutputBox({ run: { pid, file, status } }: { readonly run: RunRow }) {
   const everyMs = status === undefined ? OUTPUT_INTERVAL_MS : undefined;
   const { data, error } = useFetched<Output>(withQuery('jobs/output', { pid }), everyMs);
-  const box = useRef<HTMLPreElement>(null);
-  const isAtEnd = useRef(true);
-  useLayoutEffect(() => void (isAtEnd.current && box.current?.scrollTo(0, box.current.scrollHeight)), [data?.text]);
-  const onScroll = () => {
-    const { scrollTop = 0, clientHeight = 0, scrollHeight = 0 } = box.current ?? {};
-    isAtEnd.current = scrollTop + clientHeight >= scrollHeight - 4;
-  };
   return (
     <>
       <h3>Output</h3>
-      <pre ref={box} class="output" role="region" aria-label="Output" tabIndex={0} onScroll={onScroll}>
-        {data?.text}
-      </pre>
+      <OutputText label="Output" text={data?.text} />
       <p class="muted small">{error ?? `${data?.skippedBytes ? 'This is the end of' : 'It is saved in'} ${file}`}</p>
     </>
   );

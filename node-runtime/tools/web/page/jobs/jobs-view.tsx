@@ -5,7 +5,6 @@ import type { ViewProps } from '../actions.ts';
 import { countText, sentence } from '../format.ts';
 import { type Column, SortedTable } from '../sorted-table.tsx';
 import { JOB_COLUMNS } from './job-columns.tsx';
-import { Sweeps } from './sweeps.tsx';
 
 export function JobsView({ snapshot, actions }: ViewProps) {
   const { jobs, refusals, user, queued } = snapshot;
@@ -44,7 +43,6 @@ export function JobsView({ snapshot, actions }: ViewProps) {
           Start a job
         </button>
       </div>
-      <Sweeps sweeps={snapshot.sweeps} />
       <Runs snapshot={snapshot} actions={actions} />
       <div class="panel">
         {shown.length === 0 ? (
