@@ -106,6 +106,6 @@ export const TOOLS: readonly Application[] = [
     command: 'apptainer -q exec ../image.sif sh sums.sh',
     isReady: HAS_OUTPUT,
     cannotMove: { kinds: ['user-namespace'], summary: 'a nested user namespace' },
-    cannotCapture: { kinds: ['no-new-privs'], summary: '`no_new_privs`' },
+    cannotCapture: { kinds: ['capabilities', 'namespaces'], summary: 'namespaces of its own' },
   },
 ];

@@ -72,7 +72,7 @@ function summaryOf({
     running > 0 && `${running} running`,
     throttle !== undefined && `-j ${throttle}`,
     medianMs !== undefined && `median ${durationText(medianMs / 1000)}`,
-    leftSeconds !== undefined && `ends in ${durationText(leftSeconds)}`,
+    (leftSeconds ?? 0) > 0 && `ends in ${durationText(leftSeconds ?? 0)}`,
   ];
   return `${paused === true ? 'paused' : state}: ${facts.filter(Boolean).join(', ')}`;
 }

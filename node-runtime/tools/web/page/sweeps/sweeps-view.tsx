@@ -30,7 +30,7 @@ export function SweepsView({ snapshot, actions }: ViewProps) {
               </button>
               <code class="cut">{sweep.command}</code>
               <progress aria-label={`Progress of sweep ${sweep.number}`} max={sweep.total || 1} value={sweep.done} />
-              <span class="muted">{statusText(sweep)}</span>
+              <span class="muted">{statusText(sweep, snapshot.time)}</span>
             </li>
           ))}
         </ul>
@@ -40,10 +40,11 @@ export function SweepsView({ snapshot, actions }: ViewProps) {
   );
 }
 
-function statusText({ state, paused, done, total, failed, expectedEnd, ended, text }: SweepView): string {
+function statusText({ state, paused, done, total, failed, expectedEnd, ended, text }: SweepView, now: number): string {
   const counts = `${done} of ${total}${failed > 0 ? `, ${failed} failed` : ''}`;
   if (paused === true) return `${counts}; paused`;
-  const end = ended ?? expectedEnd;
+  // A job that hangs lets the expected end pass.
+  const end = ended ?? (Date.parse(expectedEnd ?? '') > now ? expectedEnd : undefined);
   const label = ended === undefined && end !== undefined ? 'expected end' : state;
   return `${counts}; ${label}${end === undefined ? '' : ` ${dateText(Date.parse(end))}`}${text === undefined ? '' : `: ${text}`}`;
 }
