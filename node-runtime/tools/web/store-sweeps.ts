@@ -40,7 +40,7 @@ export class StoreSweeps implements Sweeps {
     const grid = Buffer.alloc(Math.min(details.total, MAX_GRID_JOBS), GRID_LETTERS.waiting);
     const mark = (seq: number, state: keyof typeof GRID_LETTERS) => (grid[seq - 1] = GRID_LETTERS[state].charCodeAt(0));
     const sql = 'SELECT state, json_group_array(seq) AS jobs FROM sweepJobs WHERE number = ? GROUP BY state';
-    for (const { job } of runningJobs(number, listed)) mark(job, 'running');
+    for (const { job } of runningJobs(store, number, listed)) mark(job, 'running');
     for (const { job, slow } of details.jobs) if (slow === true) mark(job, 'slow');
     for (const { state, jobs } of store.all<{ state: keyof typeof GRID_LETTERS; jobs: string }>(sql, number))
       for (const seq of JSON.parse(jobs) as number[]) mark(seq, state);
@@ -52,7 +52,7 @@ export class StoreSweeps implements Sweeps {
     using store = storeWith(number);
     using reader = new JobOutputReader(store, number, seq);
     const [stdout, stderr] = tailsOf(reader.next(), MAX_OUTPUT_BYTES) as [Output, Output];
-    const facts = recordedJob(store, number, seq) ?? runningJobs(number, listed).find(({ job }) => job === seq);
+    const facts = recordedJob(store, number, seq) ?? runningJobs(store, number, listed).find(({ job }) => job === seq);
     return { facts, stdout, stderr };
   }
 

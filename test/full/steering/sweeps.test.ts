@@ -79,6 +79,18 @@ test.serial(
   },
 );
 
+test.serial('a killed job does not run again after a restart, although -k has kept it from the log', async (t) => {
+  const job =
+    'echo {} >>tries; [ {} != 3 ] || { sleep 60 >/dev/null 2>&1 & exit; }; until [ -e end ]; do sleep 0.1; done';
+  const number = await sh(`plumpos batch --detach -k '${job}' ::: 1 2 3`);
+  await untilDetails(number, ({ done, running }) => done === 1 && running === 2);
+  await sh(`plumpos sweeps kill ${number} --job 2; pkill -9 -f '[i]nternal-sweep ${number}'`);
+  await sh.until('grep -c 1 tries', '2');
+  t.like(await sh.try(`touch end; plumpos sweeps wait ${number}; grep -c 2 tries`), { stdout: '1\n' });
+  t.like(await detailsOf(number), { failed: 1 });
+  await sh(`for pid in $(plumpos ps | awk 'NR > 1 { print $1 }'); do plumpos kill $pid; done`);
+});
+
 for (const options of ['', '--line-buffer', '--results saved'])
   test.serial(`each job's output can be read after a cancel, with ${options || 'no options'}`, async (t) => {
     const job = 'echo out {}; sleep 0.3; echo err {} >&2; echo end {}; [ {} != 2 ] || sleep 1000';

@@ -4,10 +4,11 @@ interface Group<T> {
   readonly name: string;
   /** In order of arrival. */
   readonly items: Set<T>;
-  hasHadTurn: boolean;
+  /** It has had a turn, and no new group has gone ahead of it since. */
+  yields: boolean;
 }
 
-/** Each group keeps its own order. A new group goes ahead of those that have had a turn. */
+/** Each group keeps its own order. A new group goes ahead of those that have had a turn, but each yields only once. */
 export class Turns<T> implements Iterable<T> {
   /** The next turn belongs to the first. */
   readonly #groups: Group<T>[] = [];
@@ -25,8 +26,10 @@ export class Turns<T> implements Iterable<T> {
   add(item: T, name: string, hasHadTurn = false): void {
     let group = this.#groups.find((each) => each.name === name);
     if (group === undefined) {
-      group = { name, items: new Set(), hasHadTurn };
-      this.#groups.splice(this.#groups.filter((each) => !each.hasHadTurn).length, 0, group);
+      group = { name, items: new Set(), yields: hasHadTurn };
+      const at = this.#groups.findLastIndex(({ yields }) => !yields) + 1;
+      for (const overtaken of this.#groups.slice(at)) overtaken.yields = false;
+      this.#groups.splice(at, 0, group);
     }
     group.items.add(item);
     this.#groupOf.set(item, group);
@@ -44,7 +47,7 @@ export class Turns<T> implements Iterable<T> {
   take(item: T): void {
     const group = this.#groupOf.get(item);
     if (group === undefined) return;
-    group.hasHadTurn = true;
+    group.yields = true;
     this.#groups.push(...this.#groups.splice(this.#groups.indexOf(group), 1));
     this.delete(item);
   }

@@ -38,7 +38,7 @@ export function sweepDetails(
   const row = sweepRow(store, number);
   const trouble = row.ended === null ? store.trouble : undefined;
   const { medianMs, slowMs } = usualTimes(store, number);
-  const running = runningJobs(number, listed).map((job) => ({ ...job, slow: (job.elapsedMs ?? 0) > slowMs }));
+  const running = runningJobs(store, number, listed).map((job) => ({ ...job, slow: (job.elapsedMs ?? 0) > slowMs }));
   const ended = (state: JobRow['state']) => {
     const sql = 'SELECT * FROM sweepJobs WHERE number = ? AND state = ? ORDER BY seq LIMIT ?';
     return store.all<JobRow>(sql, number, state, Math.min(maxJobs, row.total)).map(endedJob);
@@ -56,8 +56,8 @@ export function sweepDetails(
   };
 }
 
-/** Returns the jobs of the caller's sweep that have left the queue, oldest first. */
-export function runningJobs(number: number, listed: readonly JobView[]): BareJob[] {
+/** Returns the running jobs of the caller's sweep, oldest first, without the processes that ended ones have left. */
+export function runningJobs(store: Store, number: number, listed: readonly JobView[]): BareJob[] {
   const jobs = listed.flatMap(({ label, uid, state, pid, host, started }): BareJob[] => {
     const isOwn = label?.kind === 'sweep' && label.number === number && uid === process.getuid?.();
     if (!isOwn || label.job === undefined || state === 'queued' || state === 'ended') return [];
@@ -66,7 +66,9 @@ export function runningJobs(number: number, listed: readonly JobView[]): BareJob
       { job: label.job, state: state === 'lost' ? state : 'running', command: label.command, pid, host, elapsedMs },
     ];
   });
-  return jobs.toSorted((a, b) => (b.elapsedMs ?? 0) - (a.elapsedMs ?? 0));
+  const oldestFirst = jobs.toSorted((a, b) => (b.elapsedMs ?? 0) - (a.elapsedMs ?? 0));
+  const isLastTry = (job: BareJob) => oldestFirst.findLast((other) => other.job === job.job) === job;
+  return oldestFirst.filter((job) => isLastTry(job) && recordedJob(store, number, job.job) === undefined);
 }
 
 /** Returns undefined unless the job has ended. */

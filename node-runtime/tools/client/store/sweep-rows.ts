@@ -35,7 +35,7 @@ export interface SweepRow
   readonly isRetried: number;
   readonly isPaused: number;
   readonly throttle: string | null;
-  /** The tries that `sweeps kill` has asked to end, as JSON: `[[seq, pid], …]`. */
+  /** The numbers of the jobs that `sweeps kill` has ended, as JSON. */
   readonly kills: string;
   /** {@link SweepPrograms} as JSON. */
   readonly programs: string;

@@ -22,7 +22,7 @@ export interface Attempt extends HostedExit {
 
 export type Ending = JobExit & DeputyReport & Pick<Attempt, 'endedBy'> & { readonly pid: number | undefined };
 
-const { SIGKILL } = os.constants.signals;
+const { SIGKILL, SIGTERM } = os.constants.signals;
 /** The status of a job that home has ended because it was killed. */
 const KILLED = 128 + SIGKILL;
 
@@ -46,6 +46,12 @@ export function attemptOf(
     startedAt: job ? Date.parse(job.started) : submittedAt,
     endedAt,
   };
+}
+
+/** The result of a job that the user has killed, and that would have run again. */
+export function killedBeforeTry(): Attempt {
+  const times = { startedAt: Date.now(), endedAt: Date.now() };
+  return { status: 0, signal: SIGTERM, host: '-', endedBy: 'user', started: true, loss: undefined, ...times };
 }
 
 /** With these results the deputy may have ended before its job did, and the agent has not told. */

@@ -5,16 +5,18 @@ import type { Deputy } from './deputy.ts';
 export interface Steering {
   /** The most jobs that may run or wait in home's queue. It is 0 during a pause. */
   readonly limit: number;
-  /** The tries to end, each by its job's number and its deputy's PID. */
-  readonly kills: readonly (readonly [seq: number, pid: number])[];
+  /** The numbers of the jobs that are to fail, whether they run or would run again. */
+  readonly kills: readonly number[];
 }
 
 /** The right of one try to be submitted. */
 export interface Pass extends Disposable {
-  deputy?: Pick<Deputy, 'pid' | 'signal' | 'kill'>;
+  deputy?: Pick<Deputy, 'signal' | 'kill'>;
   /** The try must not start. */
   isWithdrawn: boolean;
   isConfirmed: boolean;
+  /** The job was killed before this try, which must not be submitted. */
+  readonly isKilled: boolean;
   /** Home asks this just before the try starts. */
   confirm(): boolean;
 }
@@ -43,16 +45,19 @@ export class JobGate {
   /** Reads the user's wishes again, and acts on them. */
   update(): void {
     const { limit, kills } = this.#read();
-    for (const [seq, pid] of kills) {
-      const { deputy, isConfirmed } = this.#passes.get(seq) ?? {};
-      if (isConfirmed === true && deputy?.pid === pid) deputy.kill();
+    for (const seq of kills) {
+      const pass = this.#passes.get(seq);
+      if (pass?.isConfirmed === true) pass.deputy?.kill();
+      else if (pass !== undefined) this.#withdraw(seq, pass);
+      if (this.#waiting.has(seq)) this.#admit(seq, true);
     }
     if (this.#passes.size > limit) this.#withdrawBeyond(limit);
     while (this.#passes.size < limit && this.#waiting.size > 0) this.#admit(Math.min(...this.#waiting.keys()));
   }
 
-  #admit(seq: number): void {
+  #admit(seq: number, isKilled = false): void {
     const pass: Pass = {
+      isKilled,
       isWithdrawn: false,
       isConfirmed: false,
       confirm: () => (this.update(), (pass.isConfirmed = !pass.isWithdrawn)),
@@ -61,18 +66,20 @@ export class JobGate {
         if (this.#waiting.size > 0) this.update();
       },
     };
-    this.#passes.set(seq, pass);
+    if (!isKilled) this.#passes.set(seq, pass);
     this.#waiting.get(seq)?.(pass);
     this.#waiting.delete(seq);
   }
 
-  /** A try that is not confirmed has certainly not run, so its deputy can be killed. */
   #withdrawBeyond(limit: number): void {
-    for (const [seq, pass] of [...this.#passes].toReversed()) {
-      if (pass.isConfirmed || this.#passes.size <= limit) continue;
-      this.#passes.delete(seq);
-      pass.isWithdrawn = true;
-      pass.deputy?.signal('SIGKILL');
-    }
+    for (const [seq, pass] of [...this.#passes].toReversed())
+      if (!pass.isConfirmed && this.#passes.size > limit) this.#withdraw(seq, pass);
+  }
+
+  /** A try that is not confirmed has certainly not run, so its deputy can be killed. */
+  #withdraw(seq: number, pass: Pass): void {
+    this.#passes.delete(seq);
+    pass.isWithdrawn = true;
+    pass.deputy?.signal('SIGKILL');
   }
 }

@@ -19,7 +19,7 @@ import { SpaceWait } from './space-wait.ts';
 import { Spool, spoolWriteError } from './spool.ts';
 import { textOf } from '../../../common/base/byte-text.ts';
 import type { JobLabel } from '../../../common/model/job/job-label.ts';
-import { type Attempt, attemptOf, type Ending, lossText, mayStillRun } from './attempt.ts';
+import { type Attempt, attemptOf, type Ending, killedBeforeTry, lossText, mayStillRun } from './attempt.ts';
 import type { Pass } from './job-gate.ts';
 
 export interface JobRequest {
@@ -121,6 +121,7 @@ export class JobRunner {
     let full: readonly string[] = [];
     for (let tries = 1; ; ) {
       using pass = await this.#options.detached?.gate.enter(request.seq, signal);
+      if (pass?.isKilled === true) return killedBeforeTry();
       await waits?.untilReady([...full, ...this.#lastFull]);
       const submittedAt = Date.now();
       const exit = await this.#try(
@@ -153,7 +154,7 @@ export class JobRunner {
       }
       retryOf = exit.pid;
       // Its output may be what has filled the disk.
-      request.output.dropStdout();
+      if (attempt.loss === 'space') request.output.dropStdout();
       if (isRepeatable) warn(`job ${request.seq} ${lossText(attempt)}, and runs again`);
       if (isRepeatable && waits === undefined) await this.#spaceWait.untilFree(full, warn, signal);
     }

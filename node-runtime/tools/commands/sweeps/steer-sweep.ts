@@ -31,6 +31,9 @@ export async function throttle(words: readonly string[], jobs: string | undefine
   const [number = 0] = numbersOf(words);
   if (jobs === undefined)
     throw new PlumpError('PLUMP_USAGE', "the new limit is required, as in '-j 4' or '-j default'");
+  // For a batch, 0 is the maximum.
+  if (/^0+$/.test(jobs))
+    throw new PlumpError('PLUMP_USAGE', 'the limit must be above 0', { hint: `plumpos sweeps pause ${number}` });
   if (jobs !== 'default') parseJobs(jobs);
   using store = storeWith([number]);
   await store.submit(() => change(store, number, 'throttle = ?', jobs === 'default' ? null : jobs));
@@ -44,28 +47,17 @@ export async function kill(words: readonly string[], seq: number | undefined, io
       hint: `'plumpos sweeps cancel ${number}' ends all jobs`,
     });
   using store = storeWith([number]);
-  const pidNow = async () =>
-    runningJobs(number, await agentClient(io.signal).jobs.list()).find(({ job }) => job === seq)?.pid;
-  const pid = await pidNow();
-  if (pid === undefined)
+  const running = runningJobs(store, number, await agentClient(io.signal).jobs.list());
+  if (!running.some(({ job }) => job === seq))
     throw new PlumpError('PLUMP_REFUSED', `job ${seq} of sweep ${number} is not running`, {
       hint: `'plumpos sweeps show ${number}' lists those that are`,
     });
-  await store.submit(() =>
-    change(store, number, "kills = json_insert(kills, '$[#]', json(?))", JSON.stringify([seq, pid])),
-  );
+  await store.submit(() => change(store, number, "kills = json_insert(kills, '$[#]', CAST(? AS INTEGER))", seq));
   const polling = { clock: systemClock(), intervalMs: POLL_INTERVAL_MS, timeoutMs: KILL_TIMEOUT_MS, signal: io.signal };
   const ended = await pollUntil(() => recordedJob(store, number, seq), polling);
   if (ended?.state === 'done') io.err(`job ${seq} had just succeeded`);
   if (ended !== undefined) return EXIT.done;
-  const hasNewTry = ![pid, undefined].includes(await pidNow());
-  throw new PlumpError(
-    'PLUMP_TIMEOUT',
-    hasNewTry ? `job ${seq} had just failed, and runs again` : `job ${seq} has not ended yet`,
-    {
-      hint: `plumpos sweeps show ${number}`,
-    },
-  );
+  throw new PlumpError('PLUMP_TIMEOUT', `job ${seq} has not ended yet`, { hint: `plumpos sweeps show ${number}` });
 }
 
 /** @throws PlumpError PLUMP_REFUSED if the sweep has ended */

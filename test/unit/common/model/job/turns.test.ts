@@ -21,3 +21,15 @@ test('a new group goes ahead of one that has had a turn, and a withdrawal uses n
   turns.take('b2');
   t.is([...turns].join(' '), 'a2 b3 a3');
 });
+
+test('a stream of new groups does not starve an old one', (t) => {
+  const turns = turnsOf('a1 a2 a3 a4');
+  let arrivals = 0;
+  const served = Array.from({ length: 12 }, () => {
+    while (turns.size < 7) turns.add(`new${++arrivals}`, `${arrivals}`);
+    const [next] = turns;
+    turns.take(next);
+    return next;
+  });
+  t.true(served.includes('a3'), served.join());
+});
