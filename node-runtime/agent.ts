@@ -29,6 +29,7 @@ import { moveLines } from './common/display/moves.ts';
 import { PATHS } from './common/model/paths.ts';
 import { SettingsFile } from './policy/settings/job-settings.ts';
 import { Submissions } from './policy/submissions/submissions.ts';
+import { Confinements } from './jobs/home-services/confinements.ts';
 
 /** Runs until `stop` aborts. The services are then disposed in reverse order, which leaves the cluster cleanly. */
 async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<void> {
@@ -50,7 +51,9 @@ async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<voi
   void speed.begin();
   const [shares, listedMounts] = [new Shares(stateDirectory, !isHead, log), new ListedMounts(stateDirectory, log)];
   const installed = new ListedMounts(stateDirectory, log, 'installed.json');
-  const files = { shares, listedMounts, installed, memberChanges: new Listeners() };
+  const installedOf = (uid: number) => installed.list(uid);
+  const confinements = isHead ? new Confinements({ stateDirectory, run: PATHS.run, installedOf }) : undefined;
+  const files = { shares, listedMounts, installed, confinements, memberChanges: new Listeners() };
 
   // The cluster: overlay, membership, discovery and jobs. It calls back into two services that start after it.
   let phaseWatch: PhaseWatch | undefined;

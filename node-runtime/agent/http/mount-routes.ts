@@ -1,9 +1,10 @@
-// The routes of the local HTTP API for the caller's own lists of `plumpos mounts`, and for the traffic of her hosts.
+// The routes of the local HTTP API for the caller's own lists of `mounts` and `confine`, and for her hosts' traffic.
 import { decodeMountsChange } from '../../common/model/job/listed-mounts.ts';
 import { PATHS } from '../../common/model/paths.ts';
 import { readFileTraffic } from '../../jobs/home-services/file-traffic.ts';
 import { decodeBody, requireUid } from './request-input.ts';
 import type { Route } from './routes.ts';
+import { decodeConfinementChange } from '../../common/model/job/confinement.ts';
 
 function listRoutes(path: string, list: 'listedMounts' | 'installed'): Route[] {
   return [
@@ -23,6 +24,18 @@ function listRoutes(path: string, list: 'listedMounts' | 'installed'): Route[] {
 export const MOUNT_ROUTES: readonly Route[] = [
   ...listRoutes('/v1/mounts', 'listedMounts'),
   ...listRoutes('/v1/installed', 'installed'),
+  {
+    method: 'GET',
+    path: '/v1/confinement',
+    run: async (api, { uid }) => ({ json: await api.jobs.confinement(requireUid(uid)) }),
+  },
+  {
+    method: 'POST',
+    path: '/v1/confinement',
+    run: async (api, { uid, body }) => ({
+      json: await api.jobs.confinement(requireUid(uid), decodeBody(decodeConfinementChange, body)),
+    }),
+  },
   {
     method: 'GET',
     path: '/v1/file-traffic',

@@ -33,6 +33,8 @@ import type { Jobs } from './jobs.ts';
 import { bringHome } from './sweep.ts';
 import { hasEnded } from '../../jobs/job/core/job-state.ts';
 import { pollUntil } from '../../common/base/poll-until.ts';
+import type { ConfinementChange, ConfinementView } from '../../common/model/job/confinement.ts';
+import { confineUser } from './confine-user.ts';
 
 /** What the jobs API needs. */
 export interface JobsApiDeps {
@@ -82,6 +84,10 @@ export class JobsApi {
 
   places(): Promise<PlaceView[]> {
     return this.#jobs().home.places();
+  }
+
+  confinement(uid: number, change?: ConfinementChange): Promise<ConfinementView> {
+    return confineUser(this.#jobs(), uid, change);
   }
 
   /** The processes that are not jobs. */

@@ -11,11 +11,14 @@ import type { NodeView } from '../../common/model/member/member.ts';
 import type { Overlay } from '../../network/overlay/overlay.ts';
 import type { PoolDeps } from '../../policy/pools/pool.ts';
 import type { SettingsFile } from '../../policy/settings/job-settings.ts';
+import type { Confinements } from '../../jobs/home-services/confinements.ts';
 
 /** What a member needs to be a home and a host. */
 export interface JobsDeps extends Pick<MfsDeps, 'shares' | 'memberChanges'> {
   readonly listedMounts: Pick<ListedMounts, 'of'>;
   readonly installed: Pick<ListedMounts, 'of'>;
+  /** Only a head has them. */
+  readonly confinements?: Confinements | undefined;
   readonly overlay: Overlay;
   members(): readonly NodeView[];
   readonly settings: SettingsFile;

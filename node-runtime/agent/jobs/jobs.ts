@@ -32,6 +32,7 @@ import { startUpkeep } from './start-upkeep.ts';
 import { bringHome, expelGuests } from './sweep.ts';
 import type { HardwareOps } from '../../common/model/member/hardware.ts';
 import { nodeHardware } from '../node-hardware.ts';
+import type { JobMounts } from '../../jobs/home-services/job-mounts.ts';
 
 /** The running job services of a member. */
 export interface Jobs extends AsyncDisposable {
@@ -40,6 +41,7 @@ export interface Jobs extends AsyncDisposable {
   readonly guests: Pick<HostOps, 'list'> & Pick<Guests, 'all'>;
   /** The processes of this machine that are not jobs. */
   readonly processes: Processes;
+  readonly files: JobMounts;
   /** The known loads of the members. */
   readonly loads: MemberLoads;
   /** Whether this member has no jobs and no guests, and no member has had work for a while. */
@@ -69,8 +71,7 @@ export function jobStarter(deps: Omit<JobsDeps, 'overlay' | 'members'>) {
 
 /** Recovers the jobs and guests of the previous agent, and then serves run.sock and the API between members. */
 async function startJobs(given: JobsDeps): Promise<Jobs> {
-  const { clock, log } = given;
-  const self = given.overlay.self.overlay;
+  const [clock, self] = [given.clock, given.overlay.self.overlay];
   await using services = new AsyncDisposableStack();
   const connections = await openConnections(services, given);
   const { client, kernel, network } = connections;
@@ -105,11 +106,12 @@ async function startJobs(given: JobsDeps): Promise<Jobs> {
   services.use(serveMembers(deps, home, guard, { guests: receiver, untilRestored, ...operations }));
   await serveDeputies(services, deps, home, kernel, files);
   const owned = services.move();
-  const logFailure = (error: unknown) => log.error('cannot end a job', { error: messageOf(error) });
+  const logFailure = (error: unknown) => given.log.error('cannot end a job', { error: messageOf(error) });
   return {
     home,
     guests,
     processes,
+    files,
     loads,
     isIdle: () => balance.isIdle && guests.all().length + home.jobs().length + home.endedJobs().length === 0,
     timeAt: (member) => client.time(member),

@@ -9,6 +9,7 @@ import { ImageClient } from '../../network/rpc/image-client.ts';
 import { MemberClient } from '../../network/rpc/member-client.ts';
 import type { JobsDeps } from './jobs-deps.ts';
 import { lanPaths } from './lan-paths.ts';
+import type { JobUser } from '../../common/model/job/job-spec.ts';
 
 export type Connections = Awaited<ReturnType<typeof openConnections>>;
 
@@ -27,8 +28,9 @@ export async function openConnections(services: AsyncDisposableStack, deps: Jobs
       deps.members().find(({ self }) => self),
     );
   const installedOf = (uid: number) => deps.installed.of(uid);
+  const rulesOf = (user: JobUser) => deps.confinements?.argumentsOf(user) ?? [];
   const kernel = services.use(
-    startHomeKernel({ network, userLinks, roleOf, installedOf, run: PATHS.run, clock, log: homeLog }),
+    startHomeKernel({ network, userLinks, roleOf, installedOf, rulesOf, run: PATHS.run, clock, log: homeLog }),
   );
   return { nameOf, client, images, network, kernel };
 }

@@ -29,10 +29,11 @@ export async function serveDeputies(
     },
     makeOuter: (caller) => makeOuter(home, processOf(caller), deps.settings.forHome().jobs),
     checkpoints: {
-      resume: (...args) => resumeProgram({ home, members: deps.members() }, ...args),
+      resume: (...args) => resumeProgram({ home, files, members: deps.members() }, ...args),
       progress: ({ id, token, delivered }) => home.checkpoints.progress(id, token, delivered),
     },
     ended: (...args) => home.ended(...args),
+    refusalsOf: (...args) => home.refusalsOf(...args),
     lateSignals: (...args) => home.lateSignals(...args),
     closePorts: (id) => home.closePorts(id),
     measured: (...args) => home.records.measured(...args),

@@ -68,6 +68,7 @@ export function startHome(services: AsyncDisposableStack, deps: JobsDeps, parts:
       random: Math.random,
       kernel,
       files: USER_FILES,
+      confinements: deps.confinements,
       balance,
       captures: withFaults('home', copies),
       ...(parts.checkpoints && { checkpoints: parts.checkpoints }),
@@ -89,6 +90,7 @@ export function startHome(services: AsyncDisposableStack, deps: JobsDeps, parts:
     recovered,
   );
   const files = new JobMounts(kernel, deps.listedMounts, clock, deps.log);
+  files.confinements = deps.confinements;
   const fixed = { home, kernel, files };
   const run = () => ({ ...fixed, settings: settings.forHome(), members: members(), hostName: os.hostname() });
   services.use(home);

@@ -33,7 +33,7 @@ export const WORKSTATION_VERBS = [
 /** The commands of the program that runs on members. */
 export const MEMBER_VERBS = [
   ...`run sh rsh all batch sweeps ps auto history mark web top migrate checkpoint resume kill stop cont renice wait forget
-  lock unlock mask ctl tune nodes mon showmap map share mounts status events join leave key inspect serve admit off reboot wake
+  lock unlock mask ctl tune nodes mon showmap map share mounts confine status events join leave key inspect serve admit off reboot wake
   console prove stress sim completion man`.split(/\s+/),
   ...['output', 'wait', 'cancel', 'remove', 'retry', 'show', 'pause', 'continue', 'throttle', 'kill'].map(
     (verb) => `sweeps ${verb}`,

@@ -13,7 +13,7 @@ import { isUserAddress, type UserLinks } from './linux/user-links.ts';
 import { PassableMounts } from './passable-mounts.ts';
 import { readStuckJob } from './stuck-job.ts';
 
-export interface HomeKernelOptions extends Pick<FileServersDeps, 'roleOf' | 'installedOf'> {
+export interface HomeKernelOptions extends Pick<FileServersDeps, 'roleOf' | 'installedOf' | 'rulesOf'> {
   readonly network: JobNetwork;
   /** The directory for state that lasts until the next boot. */
   readonly run: string;

@@ -1,4 +1,4 @@
-// Decides which mounts a new job has.
+// Decides which mounts a new job has, and which rules if its user is confined.
 import type { Clock } from '../../common/base/clock.ts';
 import type { Log } from '../../common/base/log.ts';
 import type { ChosenMounts, HomeKernel } from '../../common/model/job/guest-ops.ts';
@@ -7,12 +7,32 @@ import { Accounts } from './accounts.ts';
 import { enter } from './linux/read-home-mounts.ts';
 import type { ListedMounts } from './listed-mounts.ts';
 import { PassableMounts } from './passable-mounts.ts';
+import { runCommand } from '../../system/linux/process/run-command.ts';
+import { bytesOf, textOf } from '../../common/base/byte-text.ts';
+import { PlumpError } from '../../common/base/errors.ts';
+import type { Confinement } from '../../common/model/job/confinement.ts';
+import type { Confinements, Grant } from './confinements.ts';
+import { type Owner, ruleOf } from './core/grant-rules.ts';
+
+/** A job's user with her grant, and the list from which that was made. */
+export interface Confined extends Grant {
+  readonly user: JobUser;
+  readonly list: Confinement;
+}
+
+export interface JobFiles extends ChosenMounts {
+  readonly mounts: readonly HomeMount[];
+  readonly confined?: Confined;
+}
 
 export class JobMounts {
+  /** Only a head has them. */
+  confinements: Confinements | undefined;
   readonly #kernel: Pick<HomeKernel, 'homeMounts'>;
   readonly #listed: Pick<ListedMounts, 'of'>;
   readonly #passable: PassableMounts;
   readonly #accounts: Accounts;
+  readonly #realHomes = new Map<string, string>();
 
   constructor(kernel: Pick<HomeKernel, 'homeMounts'>, listed: Pick<ListedMounts, 'of'>, clock: Clock, log: Log) {
     this.#kernel = kernel;
@@ -22,14 +42,51 @@ export class JobMounts {
   }
 
   /** Returns home's mounts as they are for this job, and the `mounts` of its specification. */
-  async of(user: JobUser, cwd: string): Promise<ChosenMounts & { readonly mounts: readonly HomeMount[] }> {
+  async of(user: JobUser, cwd: string): Promise<JobFiles> {
+    const { write = [], read = [] } = this.confinements?.listOf(user.uid) ?? {};
     const { home, texts } = await this.#accounts.of(user);
     let chosen = await this.#kernel.homeMounts();
     // Root's jobs stay at home, where they see everything.
     if (user.uid !== 0 && chosen.unfollowed.some(({ isOptional }) => isOptional)) {
-      const directories = [...(home === undefined ? [] : [home]), ...this.#listed.of(user.uid)];
+      const directories = [
+        ...(home === undefined ? [] : [home]),
+        ...this.#listed.of(user.uid),
+        ...[...write, ...read].map(bytesOf),
+      ];
       chosen = await this.#kernel.homeMounts([cwd, ...directories, ...(await enter(user, directories))]);
     }
-    return { ...chosen, mounts: [...(await this.#passable.of(user, chosen.followed, chosen.unfollowed)), ...texts] };
+    const mounts = [...(await this.#passable.of(user, chosen.followed, chosen.unfollowed)), ...texts];
+    const confined = await this.confine(user, mounts);
+    if (confined === undefined) return { ...chosen, mounts };
+    // A private directory has no mount point for what home has mounted inside its own.
+    const isSeen = ({ path }: HomeMount, rule = ruleOf(confined.rules, path)) =>
+      rule?.kind !== 'private' || rule.path === path;
+    return { ...chosen, mounts: mounts.filter((mount) => isSeen(mount)), confined };
+  }
+
+  /** Returns undefined unless the user is confined. @param earlier the list that applies if she has none now */
+  async confine(user: JobUser, mounts: readonly HomeMount[], earlier?: Confinement): Promise<Confined | undefined> {
+    const { confinements } = this;
+    const list = confinements?.listOf(user.uid) ?? earlier;
+    if (list === undefined) return undefined;
+    if (confinements === undefined) throw new PlumpError('PLUMP_REFUSED', 'this member cannot confine jobs');
+    const confined = await confinements.confine(
+      user,
+      list,
+      await this.ownerOf(user),
+      mounts.map(({ path }) => path),
+    );
+    return { ...(confinements.grantOf(confined) as Grant), user: confined, list };
+  }
+
+  /** @throws PlumpError PLUMP_REFUSED if the user has no home directory */
+  async ownerOf(user: JobUser): Promise<Owner> {
+    const { home } = await this.#accounts.of(user);
+    if (home === undefined)
+      throw new PlumpError('PLUMP_REFUSED', 'your account has no home directory, or cannot be looked up now');
+    // A network mount can hang, so another process resolves the links.
+    const real = this.#realHomes.get(home) ?? (await runCommand('realpath', ['-m', '--', textOf(home)])).slice(0, -1);
+    this.#realHomes.set(home, real);
+    return { uid: user.uid, home: real };
   }
 }

@@ -31,6 +31,9 @@ import { batchTaskIn, withoutBatchTask } from '../../common/model/job/batch-task
 import { ownHostName } from '../home-services/own-host-name.ts';
 import { obstacle, type Obstacle } from '../../common/model/obstacles/obstacle.ts';
 import { usesObstacle } from './core/start/placement.ts';
+import { confinedRefusal, confinedRequest } from './confined-request.ts';
+import type { Confined } from '../home-services/job-mounts.ts';
+import { textOf } from '../../common/base/byte-text.ts';
 
 export interface RunDeps {
   readonly home: Home;
@@ -38,7 +41,7 @@ export interface RunDeps {
   readonly settings: HomeSettings;
   readonly members: readonly NodeView[];
   readonly hostName: string;
-  readonly files: Pick<JobMounts, 'of'>;
+  readonly files: Pick<JobMounts, 'of' | 'confinements'>;
   /** Missing for a capture, because the open files of a running process are inspected instead. */
   readonly databases?: DatabaseUsers;
   /** Set if the caller is inside a job. */
@@ -53,15 +56,16 @@ export interface RunDeps {
 export async function runProgram(
   deps: RunDeps,
   caller: Caller,
-  request: RunRequest,
+  given: RunRequest,
   withdrawn: AbortSignal,
   say: Say,
 ): Promise<StartAnswer> {
   const { cwd } = caller;
   if (cwd === undefined) throw new PlumpError('PLUMP_INPUT', 'the working directory was deleted');
-  if (deps.capture === undefined && connectionsOf(request.program).length > 0)
+  if (deps.capture === undefined && connectionsOf(given.program).length > 0)
     throw new PlumpError('PLUMP_PROTOCOL', 'only a captured process has connections');
-  const { followed, unfollowed, ...files } = await deps.files.of(caller.user, cwd);
+  const { followed, unfollowed, confined, ...files } = await deps.files.of(caller.user, cwd);
+  const request = confined === undefined ? given : fitToConfinement(deps, confined, cwd, given, say);
   const own = request.hasOwnHostName ? ownHostName(deps.hostName, newToken()) : undefined;
   const mounts = own === undefined ? files.mounts : [...files.mounts, own.hosts];
   // The 32-bit image lacks the NAT for a job's own network, so its own jobs stay on it.
@@ -71,8 +75,7 @@ export async function runProgram(
   checkRoot(caller, where, deps);
   checkPorts(caller, request);
   for (const remark of remarksOn(request, followed, unfollowed)) say('note', remark);
-  const { memoryBytes, nomig, cpuBaseline, sameCpu, hints, publish } = request;
-  const lostTtlMs = request.lostTtlMs ?? deps.settings.lostTtlMs;
+  const { memoryBytes, nomig, cpuBaseline, sameCpu, hints, publish, lostTtlMs = deps.settings.lostTtlMs } = request;
   const cores = request.cores === undefined ? {} : { cores: request.cores };
   const options = { where, nomig, cpuBaseline, sameCpu, hints, memoryBytes, lostTtlMs, publish, ...request.recovery };
   return startAsAtHome(deps, request, { followed, unfollowed }, say, {
@@ -80,7 +83,7 @@ export async function runProgram(
     spec: {
       ...request.program,
       ...permittedScheduling(deps, caller, request),
-      user: caller.user,
+      user: confined?.user ?? caller.user,
       pid: caller.pid,
       ...(deps.capture !== undefined && deps.capture.parent > 1 && { parent: deps.capture.parent }),
       hostName: own?.hostName ?? request.hostName ?? deps.hostName,
@@ -99,6 +102,7 @@ export async function runProgram(
       ...architectureOf(request, say),
       ...originOf(caller, request),
       ...inheritedFrom(deps.outer),
+      ...(confined && { confinement: confined.list }),
       ...(mask.filter ? { mask } : {}),
     },
     now: request.now,
@@ -109,6 +113,13 @@ export async function runProgram(
     confirm: request.needsConfirmation && deps.confirm,
     ...progressTo(say),
   });
+}
+
+function fitToConfinement(deps: RunDeps, confined: Confined, cwd: string, request: RunRequest, say: Say): RunRequest {
+  if (deps.capture !== undefined)
+    throw confinedRefusal('a process that already runs cannot be', "start it with 'plumpos run'");
+  say('option', 'confined=1');
+  return confinedRequest(confined, cwd, request);
 }
 
 function progressTo(say: Say): Pick<StartRequest, 'onWait' | 'onWarning' | 'onStart' | 'onQueued'> {
@@ -152,6 +163,9 @@ async function startAsAtHome(
   const isSentAway =
     typeof options.where === 'object' || !allowedMembers(deps.members, options).some(({ self }) => self);
   const needs = findHomeNeeds(request, { cwd: spec.cwd, ...mounts, isSentAway });
+  const [unserved] = spec.user.grant === undefined ? [] : needs.mounts;
+  if (unserved !== undefined)
+    throw confinedRefusal(`they do not get ${textOf(unserved.path)}`, 'list the directory there, or copy the files');
   const database = deps.databases && placeWithDatabases(deps.databases, deps.members, needs, options);
   for (const note of [...needs.notes, ...(database?.note === undefined ? [] : [database.note])]) say('note', note);
   using _reserved = database && deps.databases?.reserve(database.options.databases, database.options.where);

@@ -22,6 +22,7 @@ import {
 import { type Caller, callerOf } from './linux/caller.ts';
 import { mayPass } from '../../common/model/member/no-member.ts';
 import { batchTaskIn } from '../../common/model/job/batch-task.ts';
+import type { Refusals } from '../../common/model/job/confinement.ts';
 
 export interface RunServerDeps {
   readonly socketPath: string;
@@ -43,6 +44,7 @@ export interface RunServerDeps {
    * @param successor the job's new deputy, if background processes of the job run on
    */
   ended(id: string, token: string, status: number, successor?: Caller): string | undefined;
+  refusalsOf?(id: string, token: string): Refusals | undefined;
   lateSignals?(id: string, token: string, signals: readonly number[]): Promise<void>;
   /** The deputy of an ended job exits only after this has resolved. */
   closePorts?(id: string): Promise<void>;
@@ -187,11 +189,15 @@ async function perform(
     const { id, token, waitStatus, isOutlived, usage, space } = request.ended;
     const totals = deps.measured?.(id, token, { usage, isSignalled: (waitStatus & 0x7f) !== 0, isOutlived, space });
     const advice = lineOf('ok', deps.ended(id, token, shellStatus(waitStatus), isOutlived && caller) ?? '');
+    const { texts = [], failsJob } = deps.refusalsOf?.(id, token) ?? {};
+    const refusals = texts.map((text) => lineOf(failsJob === true ? 'failure' : 'refusal', text)).join('');
     // The deputy's exit would delay the request that frees the job's slot and lane, so that request goes first.
     await setImmediate();
     await deps.closePorts?.(id);
-    // It follows the answer, because the deputies of earlier releases read only one line.
-    return advice + (totals ? lineOf('usage', `${totals.elapsedMs} ${totals.cpuMs} ${totals.peakBytes}`) : '');
+    // These follow the answer, because the deputies of earlier releases read only one or two lines.
+    return (
+      advice + (totals ? lineOf('usage', `${totals.elapsedMs} ${totals.cpuMs} ${totals.peakBytes}`) : '') + refusals
+    );
   }
   if ('progress' in request) return lineOf('ok', (await checkpointsOf(deps).progress(request.progress)).join(' '));
   const answer = await ('run' in request

@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/openat2.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
@@ -21,6 +20,8 @@
 #include <unistd.h>
 
 #include "control.h"
+#include "grant-volume.h"
+#include "grant.h"
 #include "native/clock.h"
 #include "native/io.h"
 #include "process.h"
@@ -32,17 +33,6 @@ enum { OPEN_TREE = 428, TREE_CLONE = 1 };
 enum { RELEASE_TIMEOUT_MS = 1000, RELEASE_POLL_MS = 10 };
 enum { COPY_TIMEOUT_MS = 20000 };
 
-/* Unlike stat(2), this asks no file system, which may hang. Returns 0 for a descriptor of -1. */
-static unsigned mount_id_of(int fd)
-{
-	char path[64], text[512] = "";
-	snprintf(path, sizeof path, "/proc/self/fdinfo/%d", fd);
-	int info = open(path, O_RDONLY | O_CLOEXEC);
-	const char *field = read_some(info, text, sizeof text - 1) < 0 ? NULL : strstr(text, "mnt_id:");
-	close(info);
-	return field == NULL ? 0 : (unsigned)strtoul(field + strlen("mnt_id:"), NULL, 10);
-}
-
 static const char *refusal_text(int error)
 {
 	if (error == EMEDIUMTYPE)
@@ -53,13 +43,12 @@ static const char *refusal_text(int error)
 /* A user who can write to a parent directory may have replaced the path since the agent read mountinfo. */
 int attach_open(const char *path, unsigned mount_id, const struct account *account)
 {
-	struct open_how how = { .flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_NO_SYMLINKS };
 	int top = dup(STDERR_FILENO), status = 1;
 	pid_t child = (pid_t)syscall(SYS_clone, CLONE_FILES | SIGCHLD, 0, 0, 0, 0);
 	if (child == 0) {
 		become(account, "0");
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
-		int fd = (int)syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof how);
+		int fd = grant_open_exactly(path);
 		if (fd < 0)
 			die("%s is not served: %s", path, strerror(errno));
 		_exit(dup2(fd, top) < 0 || close(fd) < 0);
@@ -71,10 +60,11 @@ int attach_open(const char *path, unsigned mount_id, const struct account *accou
 	return top;
 }
 
-void attach_to_server(const char *port, unsigned volume, int top, const char *path)
+void attach_to_server(const char *port, unsigned volume, int top, const char *path, const struct account *account)
 {
 	struct control_message message = { .type = CONTROL_ADD_VOLUME, .volume = (uint8_t)volume };
-	int root = (int)syscall(OPEN_TREE, top, "", AT_EMPTY_PATH | TREE_CLONE | O_CLOEXEC);
+	int root = rule_count > 0 ? grant_volume(top, path, account)
+	                          : (int)syscall(OPEN_TREE, top, "", AT_EMPTY_PATH | TREE_CLONE | O_CLOEXEC);
 	message.mount_id = mount_id_of(top);
 	snprintf(message.path, sizeof message.path, "%s", path);
 	int error = root < 0 ? errno : control_call(port, &message, &root);

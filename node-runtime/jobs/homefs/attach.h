@@ -8,7 +8,7 @@
 int attach_open(const char *path, unsigned mount_id, const struct account *account);
 
 /* Gives the server that mount without the mounts below it, and prints `file` or `directory`. It closes `top`. */
-void attach_to_server(const char *port, unsigned volume, int top, const char *path);
+void attach_to_server(const char *port, unsigned volume, int top, const char *path, const struct account *account);
 
 /* See rest.h. */
 void attach_set_rest(const char *port, int rests);

@@ -147,3 +147,13 @@ void start_thread(void *(*run)(void *))
 	if (error != 0)
 		die("cannot start a thread: %s", strerror(error));
 }
+
+unsigned mount_id_of(int fd)
+{
+	char path[64], text[512] = "";
+	snprintf(path, sizeof path, "/proc/self/fdinfo/%d", fd);
+	int info = open(path, O_RDONLY | O_CLOEXEC);
+	const char *field = read_some(info, text, sizeof text - 1) < 0 ? NULL : strstr(text, "mnt_id:");
+	close(info);
+	return field == NULL ? 0 : (unsigned)strtoul(field + strlen("mnt_id:"), NULL, 10);
+}

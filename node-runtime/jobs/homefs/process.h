@@ -48,6 +48,9 @@ int listen_on_free_port(int fd, struct sockaddr_in6 address, int first, int last
 /* Maps a file of root that the user's servers share. Only its first `allocated` bytes may be used. NULL on failure. */
 void *map_shared_file(const char *path, size_t bytes, size_t allocated, int *fd);
 
+/* Unlike stat(2), this asks no file system, which may hang. Returns 0 for a descriptor of -1. */
+unsigned mount_id_of(int fd);
+
 /* Never returns 0. */
 uint64_t random_id(void);
 

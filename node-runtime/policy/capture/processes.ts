@@ -29,6 +29,7 @@ import { ageMsOf, numbersIn, readAgain, readOwner, readStrings } from './linux/r
 import { type ListedProcess, ProcessList } from './process-list.ts';
 import { ProcessLocks } from './process-locks.ts';
 import { captureOf, hasEnded } from '../../jobs/job/core/job-state.ts';
+import { confinedRefusal } from '../../jobs/home/confined-request.ts';
 
 export interface ProcessesDeps extends Omit<CapturerDeps, 'locks' | 'inspected'> {
   readonly balance: Pick<MemberBalance, 'loadOf' | 'allows'>;
@@ -131,6 +132,8 @@ export class Processes implements Disposable {
 
   /** Returns the caller's switch, after changing it if `on` is given. */
   auto(uid: number, on?: boolean): AutoView {
+    if (on === true && this.#deps.run().files.confinements?.listOf(uid) !== undefined)
+      throw confinedRefusal('a process that already runs cannot be', "use 'plumpos run' or 'plumpos batch'");
     if (on !== undefined) this.#users.set(uid, on);
     return { uid, on: this.#users.has(uid) };
   }

@@ -22,15 +22,19 @@ import { findNode } from '../../common/model/member/find-node.ts';
 import type { JobSpec, JobUser, Stdio } from '../../common/model/job/job-spec.ts';
 import type { NodeView } from '../../common/model/member/member.ts';
 import { hasEnded } from '../../jobs/job/core/job-state.ts';
+import { isShared, ruleOf } from '../../jobs/home-services/core/grant-rules.ts';
+import type { Confined, JobMounts } from '../../jobs/home-services/job-mounts.ts';
+import { confinedRefusal } from '../../jobs/home/confined-request.ts';
 
 export interface ResumeDeps {
   readonly home: Pick<Home, 'checkpoints' | 'start' | 'jobs' | 'deputyGone'>;
   readonly members: readonly NodeView[];
+  readonly files: Pick<JobMounts, 'confine'>;
 }
 
 /** The caller becomes the deputy of a new job, which keeps its old PID inside. */
 export async function resumeProgram(
-  { home, members }: ResumeDeps,
+  { home, members, files }: ResumeDeps,
   caller: Caller,
   { id, where, acceptsEdits }: ResumeRequest,
   withdrawn: AbortSignal,
@@ -42,8 +46,11 @@ export async function resumeProgram(
     : problem;
   if (checkpoint === undefined || blocker !== undefined)
     throw new PlumpError('PLUMP_REFUSED', `cannot resume checkpoint ${id}: ${blocker}`);
-  await endWithoutDeputy(home, id);
   const { network, stays: _stays, ...spec } = checkpoint.spec;
+  const confined = await files.confine(spec.user, spec.mounts, checkpoint.options.confinement);
+  if (confined !== undefined) checkFits(checkpoint, confined);
+  if (confined !== undefined) say('option', 'confined=1');
+  await endWithoutDeputy(home, id);
   const outputs = await continuedOutputs(USER_FILES, checkpoint);
   say('resumed', describe(checkpoint));
   for (const { fd, path } of outputs) say('output', `${fd} ${Buffer.from(path, 'latin1').toString('hex')}`);
@@ -51,7 +58,7 @@ export async function resumeProgram(
   for (const { port } of checkpoint.options.publish) say('option', `publish=${port}`);
   const answer = await home.start({
     deputy: { pid: caller.pid, start: caller.start, token: newToken() },
-    spec,
+    spec: { ...spec, user: confined?.user ?? spec.user },
     used: [],
     hostNetwork: false,
     ...(network !== 'host' && { address: network.address }),
@@ -60,6 +67,7 @@ export async function resumeProgram(
     // The members of the old `--on` have other addresses after a reboot.
     options: {
       ...checkpoint.options,
+      ...(confined && { confinement: confined.list }),
       resumes: id,
       acceptsEditsAfter: acceptsEdits ? [checkpoint.token, ...(previous ? [previous.checkpoint.token] : [])] : [],
       where: where?.map((name) => findNode(members, name).overlay) ?? 'best',
@@ -73,6 +81,15 @@ export async function resumeProgram(
   if (previous !== undefined && home.checkpoints.isNewest(previous.checkpoint))
     say('note', fallbackNote(previous.checkpoint));
   return answer;
+}
+
+/** Home itself recreates the job's unfinished files, with all of the user's rights. */
+function checkFits({ spec, files = [] }: Checkpoint, { rules }: Confined): void {
+  const outputs = files.flatMap(({ path, unfinished }) => (unfinished === undefined ? [] : path));
+  const outside = isShared(rules, spec.cwd)
+    ? outputs.find((path) => ruleOf(rules, path)?.kind !== 'write' || /\/\.\.\//.test(path))
+    : spec.cwd;
+  if (outside !== undefined) throw confinedRefusal(`the checkpoint uses ${textOf(outside)}`, 'list its directory');
 }
 
 function fallbackNote({ takenAt }: Checkpoint): string {

@@ -29,6 +29,11 @@ import { type JobsClient, jobsClient, type SendRequest } from './jobs-client.ts'
 import { noAgent } from './no-agent.ts';
 import { decodeHardwareResult, type HardwareResult } from '../../common/model/member/hardware.ts';
 import { isInsideJob, retryWhileAgentStarts } from './agent-restarts.ts';
+import {
+  type ConfinementChange,
+  type ConfinementView,
+  decodeConfinementView,
+} from '../../common/model/job/confinement.ts';
 
 const REQUEST_TIMEOUT_MS = 30_000;
 /** The agent asks a limited number of nodes at once. */
@@ -62,6 +67,8 @@ export interface AgentClient {
   mounts(change?: MountsChange): Promise<readonly string[]>;
   /** The same for the caller's directories of installed software. */
   installed(change?: MountsChange): Promise<readonly string[]>;
+  /** Applies the change, if there is one, and returns the caller's list of `plumpos confine`. */
+  confinement(change?: ConfinementChange): Promise<ConfinementView>;
   /** Returns what the hosts of the caller's jobs have cost this member's link. */
   fileTraffic(): Promise<FileTraffic>;
   /** Returns the metrics in the Prometheus text format. */
@@ -124,6 +131,8 @@ export function agentClient(signal?: AbortSignal, { waits = true } = {}): AgentC
     },
     mounts: directories('/v1/mounts'),
     installed: directories('/v1/installed'),
+    confinement: async (change) =>
+      decodeConfinementView(await (change ? post('/v1/confinement', change) : get('/v1/confinement')), 'the list'),
     fileTraffic: async () => decodeFileTraffic(await get('/v1/file-traffic'), 'the file traffic'),
     shares: async (change) => decodeShares(await (change ? post('/v1/shares', change) : get('/v1/shares')), 'shares'),
     metrics: async () => String(await get('/metrics')),

@@ -1,6 +1,7 @@
 // Builds the error for a failed connection to the agent.
 import path from 'node:path';
 import { PlumpError } from '../../common/base/errors.ts';
+import { isInsideJob } from './agent-restarts.ts';
 
 /** Returns PLUMP_DENIED if the user may not open the socket, and PLUMP_NO_AGENT otherwise. */
 export function noAgent(cause: unknown): PlumpError {
@@ -15,7 +16,9 @@ export function noAgent(cause: unknown): PlumpError {
       },
     );
   return new PlumpError('PLUMP_NO_AGENT', 'no PlumpOS agent runs on this machine', {
-    hint: "'sudo plumpos join' makes this machine a member",
+    hint: isInsideJob()
+      ? 'a job cannot reach the agent of its home if it is confined, or has run on another PC'
+      : "'sudo plumpos join' makes this machine a member",
     cause,
   });
 }

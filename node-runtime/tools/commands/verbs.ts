@@ -38,6 +38,7 @@ import { topVerb } from './jobs/top.ts';
 import { tuneVerb } from './cluster/tune.ts';
 import { webVerb } from './web.ts';
 import { inspectVerb } from './inspect.ts';
+import { confineVerb } from './jobs/confine.ts';
 
 /**
  * A module that only one command needs is imported when that command runs. On a slow PC, loading them all would take a
@@ -74,6 +75,7 @@ export const toolVerbs: readonly Verb[] = [
   mapVerb,
   shareVerb,
   mountsVerb,
+  confineVerb,
   statusVerb,
   eventsVerb,
   historyVerb,

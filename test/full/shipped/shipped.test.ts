@@ -7,6 +7,7 @@ import { testPassedBlocks } from '../../helpers/jobs/link-cases.ts';
 import { testPidRanges } from '../../helpers/jobs/pid-cases.ts';
 import { userShell } from '../../helpers/lab/user-shell.ts';
 import { testZdtmIn } from '../../helpers/policy/zdtm-tests.ts';
+import { testConfinedHost } from '../../helpers/jobs/confined-host.ts';
 
 const lab = virtualLabForJobs();
 
@@ -56,4 +57,5 @@ test.serial('a job whose node is cut off continues from its periodic checkpoint,
   await lab.settle('head', ['head alive', 'n1 alive', 'n2 alive']);
 });
 
+testConfinedHost(lab);
 testNothingLeftBehind(lab, ['n1', 'n2']);

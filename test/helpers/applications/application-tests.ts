@@ -53,14 +53,29 @@ function testSweep(lab: LabUnderTest, application: Application): void {
     await run.shell(`${inputs} | timeout 300 ${runner} './app {} >out.{} 2>err.{}' || { tail err.*; exit 1; }`);
     return { run, results: await Promise.all(SWEEP_INPUTS.map((input) => run.result(input))) };
   };
-  nativeTest(`${application.name} gives the plain results in a sweep with redirected output`, async (t) => {
-    const plain = await sweep('plain', 'xargs -I {} sh -c');
-    t.is(new Set(plain.results).size, SWEEP_INPUTS.length, 'each input must have a result of its own');
-    const { run, results } = await sweep('batch', `plumpos batch --only ${NODES.join()} --joblog joblog`);
-    t.deepEqual(results, plain.results);
-    // Both jobs can get the same node, because home avoids one on which a job has lately been starved of CPU time.
-    t.regex(await run.shell('tail -n +2 joblog | cut -f 2'), /^n[12]\nn[12]$/);
-  });
+  nativeTest(
+    `${application.name} gives the plain results in a sweep with redirected output, also confined`,
+    async (t) => {
+      const plain = await sweep('plain', 'xargs -I {} sh -c');
+      t.is(new Set(plain.results).size, SWEEP_INPUTS.length, 'each input must have a result of its own');
+      const { run, results } = await sweep('batch', `plumpos batch --only ${NODES.join()} --joblog joblog`);
+      t.deepEqual(results, plain.results);
+      // Both jobs can get the same node, because home avoids one on which a job has lately been starved of CPU time.
+      t.regex(await run.shell('tail -n +2 joblog | cut -f 2'), /^n[12]\nn[12]$/);
+      await run.shell('plumpos confine ~/applications');
+      t.teardown(() => run.shell('plumpos confine --off'));
+      const confined = (label: string) => sweep(label, 'plumpos batch --only head,n1');
+      const cured = await confined('confined').catch(async (error: Error) => {
+        const hints = [...error.message.matchAll(/could not change .* \((plumpos confine .*)\)/g)].map(
+          ([, hint]) => hint,
+        );
+        t.log('cured by', hints);
+        await run.shell(hints.join('\n'));
+        return confined('cured');
+      });
+      t.deepEqual(cured.results, plain.results);
+    },
+  );
 }
 
 function testSteps(lab: LabUnderTest, application: Application): void {

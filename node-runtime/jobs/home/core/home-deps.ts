@@ -14,6 +14,8 @@ import type { PidSpace } from './start/pid-ranges.ts';
 import type { Candidate } from './start/placement.ts';
 import type { UserFiles } from './user-files.ts';
 import type { NetworkAccess } from './hosts/own-networks.ts';
+import type { Refusals } from '../../../common/model/job/confinement.ts';
+import type { JobUser } from '../../../common/model/job/job-spec.ts';
 
 /** The table that tells home's relay where to find each job's shim. */
 export interface RelayTable {
@@ -104,6 +106,15 @@ export interface HomeBalance {
   startEnded(at: string, done: boolean): void;
 }
 
+/** What a home needs to know about confined users. jobs/home-services/confinements.ts implements it. */
+export interface HomeConfinements {
+  /** Whether a new job of the user would have the same rights. */
+  isCurrent(user: JobUser): boolean;
+  refusalsOf(user: JobUser, id: string, isOver: boolean): Refusals | undefined;
+  /** Returns where home has a file that a host has named, and whether the job may change it in a listed directory. */
+  placeOf(user: JobUser, file: string): { readonly path: string; readonly isListed: boolean } | undefined;
+}
+
 /** The dependencies of a home. All of its I/O goes through them. */
 export interface HomeDeps {
   /** The overlay address of this member. */
@@ -139,6 +150,7 @@ export interface HomeDeps {
   /** Without it, the names of a job's files are trusted. */
   readonly files?: UserFiles;
   /** Stores an ended job in the history. A later call for the same job replaces the record. */
+  readonly confinements?: HomeConfinements | undefined;
   readonly recordEnd?: (job: EndedJob) => void;
   /** This home's node number, which determines the IP addresses of its jobs. */
   number(): number;

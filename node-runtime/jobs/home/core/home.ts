@@ -1,15 +1,7 @@
 // The entry point to a member's own jobs. It queues and starts them, and delegates migration, signals and monitoring.
 import { sleep } from '../../../common/base/clock.ts';
 import { messageOf, PlumpError } from '../../../common/base/errors.ts';
-import {
-  comingCopies,
-  currentRef,
-  FAILURE_STATUS,
-  type Job,
-  moveOf,
-  SIGKILL_STATUS,
-  SIGNALLED_STATUS,
-} from '../../job/core/job.ts';
+import { comingCopies, currentRef, FAILURE_STATUS, type Job, moveOf, SIGKILL_STATUS } from '../../job/core/job.ts';
 import { endOf, hasEnded, isOwnedByHost, isSettled, isStarting } from '../../job/core/job-state.ts';
 import type { GuestRef } from '../../../common/model/job/guest.ts';
 import type { HomeOps } from '../../../common/model/job/guest-ops.ts';
@@ -22,7 +14,6 @@ import { Checkpoints } from './checkpoints/checkpoints.ts';
 import type { HomeDeps } from './home-deps.ts';
 import { createHomeParts, type HomeParts } from './home-parts.ts';
 import type { JobHook, StartAnswer } from './hooks.ts';
-import { sigillAdvice } from './job-cpu.ts';
 import { type JobPolicyChange, JobPolicyUpdater } from './job-policy.ts';
 import { JobQueue, type Queued } from './start/job-queue.ts';
 import { Launcher } from './start/launch.ts';
@@ -41,6 +32,8 @@ import { HostWatch, POLL_INTERVAL_MS } from './hosts/watch.ts';
 import { Silence } from './hosts/silence.ts';
 import { LateSignals } from './hosts/late-signals.ts';
 import { stuckJobsHook } from './hosts/stuck-jobs.ts';
+import { recordLateStatus, recordReportedEnd } from './reported-end.ts';
+import { refusalsHook } from './confined-jobs.ts';
 
 /** How long to wait for a status that a deputy sent just before it exited. */
 const STATUS_GRACE_MS = 3000;
@@ -85,6 +78,7 @@ export class Home implements Disposable {
     this.#launcher = new Launcher(parts);
     this.checkpoints = new Checkpoints(parts, this.#mover);
     hooks.push(
+      refusalsHook(parts),
       parts.records,
       this.#estimates,
       parts.failingHosts,
@@ -167,26 +161,25 @@ export class Home implements Disposable {
     await relay.remove(job);
     if (endOf(job)?.status !== undefined) return;
     const unknown = { status: FAILURE_STATUS, text: 'the deputy is gone, so the exit status of the job is unknown' };
-    this.#inBackground(sleep(clock, STATUS_GRACE_MS, stop).then(() => this.#recordLateStatus(job, unknown)));
+    this.#inBackground(sleep(clock, STATUS_GRACE_MS, stop).then(() => recordLateStatus(this.#parts, job, unknown)));
   }
 
   /** Records the status that the deputy reports. Returns a message for the user if there is advice about it. */
   ended(id: string, deputyToken: string, status: number, successor?: Omit<Job['deputy'], 'token'>): string | undefined {
-    const { table, ending, access, hooks, members } = this.#parts;
-    const job = table.known(id);
-    if (job === undefined || job.deputy.token !== deputyToken) return undefined;
-    if (hasEnded(job)) this.#inBackground(this.#recordLateStatus(job, { status }));
-    else if (successor === undefined) this.#inBackground(ending.end(job, { status, text: '' }));
-    else {
-      job.successor = { pid: successor.pid, start: successor.start, status };
-      this.#inBackground(table.update(job));
-    }
-    // The host's report of the exit may have come first, and it does not say that the job was killed.
-    if (status > SIGNALLED_STATUS) this.#inBackground(access.signalled(job));
-    const advice = successor === undefined ? hooks.map((hook) => hook.exited?.(job, status)) : [];
-    return (
-      [sigillAdvice(job, status, members()), ...advice].filter((text) => text !== undefined).join('; ') || undefined
-    );
+    const job = this.#parts.table.known(id);
+    if (job?.deputy.token !== deputyToken) return undefined;
+    return recordReportedEnd(this.#parts, job, { status, successor }, (work) => this.#inBackground(work));
+  }
+
+  /** Call it after {@link ended}. */
+  refusalsOf(id: string, deputyToken: string): Job['refusals'] {
+    const job = this.#parts.table.known(id);
+    return job?.deputy.token === deputyToken ? job.refusals : undefined;
+  }
+
+  /** Withdraws the access of idle members that no longer fits the user's confinement. */
+  reviewAccess(uid: number): Promise<void> {
+    return this.#parts.access.review(uid);
   }
 
   /** Takes a deputy's list of the signals that it cannot pass on. */
@@ -336,13 +329,6 @@ export class Home implements Disposable {
     if (home === this.#parts.self && job !== undefined && !hasEnded(job))
       if (matches(job, job.host) || (coming && comingCopies(job).some((copy) => matches(copy, copy.to)))) return job;
     throw new PlumpError('PLUMP_DENIED', `this home has no job ${id} of generation ${generation} on ${sender}`);
-  }
-
-  /** Completes the end of a job whose status was not known then. */
-  async #recordLateStatus(job: Job, known: { readonly status: number; readonly text?: string }): Promise<void> {
-    if (endOf(job)?.status !== undefined) return;
-    this.#parts.life.amendEnd(job, known);
-    await this.#parts.table.keepEnded(job);
   }
 
   /** A launch that fails has ended the job with the reason. */

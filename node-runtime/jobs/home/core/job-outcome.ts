@@ -22,7 +22,7 @@ export function recordOf(job: Job, time: number): EndedJob {
     pid: job.deputy.pid,
     uid: job.spec.user.uid,
     status: statusOf(job) ?? null,
-    text: endOf(job)?.text ?? '',
+    text: endOf(job)?.text || (job.refusals?.failsJob === true ? (job.refusals.texts[0] ?? '') : ''),
     argv: job.spec.argv,
     label: job.options.task?.label,
   };

@@ -14,6 +14,7 @@
 #include "cache/paths.h"
 #include "cache/programs.h"
 #include "cache/proofs.h"
+#include "confined/grant-paths.h"
 #include "covered.h"
 #include "entries.h"
 #include "native/clock.h"
@@ -127,6 +128,9 @@ static int open_for_host(struct node *node, uint32_t flags)
 		errno = EACCES;
 		return -1;
 	}
+	/* Such a descriptor lists nothing. */
+	if (is_only_passable(node))
+		return open(FD_PATH(node->fd), O_PATH | O_CLOEXEC);
 	int fd = reopen_node(node, (int)flags & PASSED_FLAGS);
 	/* An overlay on the host adds O_NOATIME, which needs ownership. The host has checked a task's own flag. */
 	if (fd < 0 && errno == EPERM && (flags & O_NOATIME))

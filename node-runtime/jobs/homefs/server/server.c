@@ -19,6 +19,7 @@
 #include "cache/recalls.h"
 #include "cache/rest.h"
 #include "cache/watches.h"
+#include "confined/confinement.h"
 #include "dispatch.h"
 #include "fence.h"
 #include "job-records.h"
@@ -127,6 +128,7 @@ void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host,
 	server_raise_limit();
 	watches_open(server_port);
 	become(account, OOM_PROTECTED);
+	confinement_start();
 	server_start(1);
 	struct pollfd fds[POLL_COUNT] = {
 		[POLL_LISTENER] = { listener, POLLIN, 0 },

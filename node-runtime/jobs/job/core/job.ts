@@ -11,6 +11,7 @@ import type { JobUsage } from './job-usage.ts';
 import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 import type { Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import type { BatchTask } from '../../../common/model/job/batch-task.ts';
+import type { Confinement, Refusals } from '../../../common/model/job/confinement.ts';
 
 /** The exit status of `plumpos run` when PlumpOS itself fails or loses the job, as in env(1) and timeout(1). */
 export const FAILURE_STATUS = 125;
@@ -25,6 +26,8 @@ export const { STOPPED_STATUS } = C_CONSTANTS;
 export interface JobOptions extends ProgramNeeds {
   /** Where the job should start. A list holds the overlay addresses of the members in `--on`. */
   readonly where: 'best' | 'home' | readonly string[];
+  /** The user's list of `plumpos confine`. A checkpoint keeps it if she has none at the resume. */
+  readonly confinement?: Confinement;
   /** Whether the job was locked at its start. */
   readonly nomig: boolean;
   /** `--cpu-baseline`: the user promises that the program selects its instructions only through glibc. */
@@ -169,6 +172,8 @@ export interface Job extends JobProgress {
   signalHold?: 'asking' | 'delivering' | undefined;
   /** It has failed for lack of disk space at home, or at home while the disk was nearly full. */
   lacksSpace?: true;
+  /** What its confinement has refused it, as far as home has looked. */
+  refusals?: Refusals;
 }
 
 /** The job's migration, before or after its commit point. */

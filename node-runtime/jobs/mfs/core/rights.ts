@@ -37,6 +37,7 @@ export async function rightsOf(deps: RightsDeps, sender: string, hello: Hello): 
   const user = 'job' in hello ? confirmed?.user : hello.user;
   const isLocal = home === deps.self;
   if (user === undefined || user.uid === 0 || user.uid === NOBODY) return anonymous(NOBODY, undefined, isLocal);
+  if (isLocal && user.grant !== undefined) return anonymous(NOBODY, undefined, false);
   if (isLocal) {
     const actsAs = { uid: user.uid, gid: user.gid || NOBODY, groups: user.groups.filter((group) => group !== 0) };
     return { actsAs, shownAs: actsAs, isLocal };

@@ -152,6 +152,8 @@ async function reportJoined(seconds: number, json: boolean, io: Io): Promise<voi
   if (!json) {
     if (status.migration) io.err(`migration ${migrationText(status.migration)}`);
     io.err('next: plumpos nodes; plumpos run PROGRAM');
-    if (status.kind === 'head') io.err('this head takes no guests until you allow them: sudo plumpos ctl noblock');
+    if (status.kind !== 'head') return;
+    io.err('this head takes no guests until you allow them: sudo plumpos ctl noblock');
+    io.err('a PC that runs your job gets all your files, unless you list some: plumpos confine ~/project');
   }
 }

@@ -29,9 +29,9 @@ export async function existingStore(): Promise<Store | undefined> {
 /** A host cannot connect to the socket of the job's home. */
 export function notAtHome(cause: unknown): PlumpError {
   const isAway = cause instanceof PlumpError && cause.code === 'PLUMP_NO_AGENT';
-  const reason = isAway ? 'it runs on another PC, or has done so' : messageOf(cause);
+  const reason = isAway ? 'it runs on another PC, or has done so, or is confined' : messageOf(cause);
   return new PlumpError('PLUMP_REFUSED', `this job cannot submit, query or cancel jobs: ${reason}`, {
-    hint: `keep it at home with 'sbatch -w ${homeName()}' or 'plumpos run --home --nomig'`,
+    hint: `a job that is not confined stays at home with 'sbatch -w ${homeName()}' or 'plumpos run --home --nomig'`,
     cause,
   });
 }

@@ -119,9 +119,9 @@ export class FailingHosts implements JobHook {
   }
 }
 
-/** A lack of memory or of disk space is not the host's fault. */
-function tellsOfHost({ generation, usage, lacksSpace }: Job): boolean {
-  return generation > 0 && usage?.killedBy !== 'memory' && lacksSpace === undefined;
+/** A lack of memory or of disk space is not the host's fault, and neither is a refused read. */
+function tellsOfHost({ generation, usage, lacksSpace, refusals }: Job): boolean {
+  return generation > 0 && usage?.killedBy !== 'memory' && lacksSpace === undefined && refusals?.failsJob !== true;
 }
 
 function groupName({ batch, task }: JobOptions): string | undefined {

@@ -23,12 +23,13 @@ import { type TrialDeps, type TrialReport, trialRestore } from './trial-restore.
 import { endOf, hasEnded } from '../../../job/core/job-state.ts';
 import { usageToResume } from '../../../job/core/job-usage.ts';
 import { cpuKind } from '../../../../common/model/cpu/cpu-rules.ts';
+import { placedFiles } from '../confined-jobs.ts';
 
 /** Each incremental checkpoint adds files. Above these limits the next one sends all memory, and replaces them. */
 const MAX_FILES = 256;
 const MAX_SIZE_TO_MEMORY = 1.5;
 
-export type TakeDeps = ResumeDeps & TrialDeps & Uses<'newToken'>;
+export type TakeDeps = ResumeDeps & TrialDeps & Uses<'newToken' | 'confinements'>;
 
 export interface TakeOptions {
   /** The job ends at the checkpoint instead of running on, unless the trial restore fails. */
@@ -160,7 +161,8 @@ async function transfer(
   const fitting = home.members().filter(({ overlay, self }) => overlay === job.host || (self && isAdapted === true));
   const takenAt = home.clock.wall();
   const sent = runStep('send', () => host.send(ref, images));
-  const [, saved] = await settleBoth(sent, home.files ? saveFiles(home.files, job, files) : Promise.resolve({}));
+  const save = async () => (home.files ? await saveFiles(home.files, job, placedFiles(home, job, files)) : {});
+  const [, saved] = await settleBoth(sent, save());
   const { id, spec, options, usedMs } = job;
   const attempt = { job: id, generation: to.generation, token: to.token };
   return {

@@ -157,6 +157,12 @@ export class Access implements JobHook {
     if (job.staleCopies.length === 0) await this.#withdraw({ member: job.host, user: job.spec.user });
   }
 
+  /** Settles each member that has access as this user. */
+  async review(uid: number): Promise<void> {
+    const own = [...this.#leases.values()].filter(({ user }) => user.uid === uid);
+    await Promise.all(own.map(({ member, user }) => this.settle(member, user)));
+  }
+
   /** Withdraws all access that only lingers. */
   async endLingers(): Promise<void> {
     const leases = [...this.#leases.values()];

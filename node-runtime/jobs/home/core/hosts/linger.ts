@@ -2,6 +2,7 @@
 import type { Clock } from '../../../../common/base/clock.ts';
 import type { GrantedAccess } from '../../../../common/model/job/guest-ops.ts';
 import type { JobUser } from '../../../../common/model/job/job-spec.ts';
+import type { HomeDeps } from '../home-deps.ts';
 
 /** A member that has, or may still have, home's files mounted as one user. */
 export interface Lease {
@@ -17,7 +18,7 @@ export interface Lease {
   idleSince: number | undefined;
 }
 
-export interface LingerDeps {
+export interface LingerDeps extends Pick<HomeDeps, 'confinements'> {
   readonly clock: Clock;
   /** The setting `linger`. */
   lingerMs(): number;
@@ -48,6 +49,7 @@ export class Linger {
     lease.idleSince ??= this.#deps.clock.now();
     lease.mayLinger &&=
       this.#deps.lingerMs() > 0 && this.#remainingMs(lease) + REST_MS > 0 && this.#deps.isAlive(lease.member);
+    lease.mayLinger &&= this.#deps.confinements?.isCurrent(lease.user) !== false;
     if (!lease.mayLinger) return 'fenced';
     if (!this.#watched.has(lease)) this.#watch(lease);
     return this.#remainingMs(lease) > 0 && lease.isCutShort !== true ? 'granted' : 'resting';

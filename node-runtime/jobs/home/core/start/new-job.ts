@@ -57,7 +57,8 @@ export function newJob(
     ...requested,
     network,
     orphanMs: Math.max(settings().orphanTtlMs, options.lostTtlMs),
-    stays: staysHome(pinned, options.where),
+    // A host can write the script whose text pins a job, so a pin must not give a confined job all files.
+    stays: requested.user.grant === undefined && staysHome(pinned, options.where),
   };
   let id = lane?.id ?? newToken().slice(0, 8);
   while (table.get(id) !== undefined) id = newToken().slice(0, 8);

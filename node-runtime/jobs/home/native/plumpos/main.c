@@ -106,7 +106,7 @@ static int exit_like_job(int wait_status, const struct local *local)
 	if (!WIFSIGNALED(wait_status)) {
 		if (local->interrupt != 0) /* the job caught it or had just exited; the script must still stop */
 			kill(0, local->interrupt);
-		return WEXITSTATUS(wait_status);
+		return WEXITSTATUS(wait_status) != 0 ? WEXITSTATUS(wait_status) : ask_status_after_success();
 	}
 	int number = WTERMSIG(wait_status);
 	batch_report("signal", number);

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "../confined/grant-paths.h"
 #include "changes.h"
 #include "host-cache.h"
 #include "installed.h"
@@ -22,7 +23,7 @@ static uint8_t permissions_of(const struct node *node)
 	uint8_t permissions = 0;
 	for (int bit = X_OK; bit <= R_OK; bit *= 2)
 		permissions |= access(FD_PATH(node->fd), bit) == 0 ? bit : 0;
-	return permissions;
+	return is_readable_in_grant(node) ? permissions : permissions & ~R_OK;
 }
 
 int leases_need_block(const struct node *node, const struct fuse_attr *attributes)

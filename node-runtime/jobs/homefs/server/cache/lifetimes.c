@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "../../process.h"
+#include "../confined/grant-paths.h"
 #include "host-cache.h"
 #include "names.h"
 #include "watches.h"
@@ -57,6 +58,9 @@ struct node *node_adopt(struct node *parent, int fd)
 	} else if (node->fd < 0) {
 		node->fd = fd;
 	} else {
+		/* One node serves all hard links of a file. */
+		if (has_wider_grant(node, fd))
+			dup2(fd, node->fd);
 		close(fd);
 	}
 	node->lookups++;

@@ -262,10 +262,36 @@ static void describe_space(struct text *request)
 		text_record(request, "space=low");
 }
 
+/* A confined job has succeeded only if home has answered, and has refused it no read. */
+static int is_answered, has_failed_read;
+
+static void read_end_lines(int fd)
+{
+	char line[MAX_LINE];
+	while (read_line(fd, line) >= 0) {
+		int is_failure = strncmp(line, "failure ", 8) == 0;
+		if (strncmp(line, "usage ", 6) == 0)
+			batch_report_text("usage", line + 6);
+		else if (!is_answered && (is_failure || strncmp(line, "refusal ", 8) == 0))
+			warnings_raise(line + 8);
+		has_failed_read |= is_failure;
+	}
+	is_answered = 1;
+	warnings_flush();
+}
+
+int ask_status_after_success(void)
+{
+	if (!services_are_confined() || is_answered)
+		return has_failed_read;
+	fprintf(stderr, "plumpos run: the agent cannot tell whether this confined job was refused a file\n");
+	return FAILED;
+}
+
 static void report_end(const struct job *job, int wait_status, int is_outlived, int keep_trying)
 {
 	struct text request = { 0 };
-	char line[MAX_LINE], usage[MAX_LINE];
+	char line[MAX_LINE];
 	text_record(&request, "verb=ended");
 	text_record(&request, "id=%s", job->id);
 	text_record(&request, "token=%s", job->token);
@@ -276,11 +302,11 @@ static void report_end(const struct job *job, int wait_status, int is_outlived, 
 		describe_space(&request);
 	if (is_outlived)
 		text_record(&request, "outlived=1");
-	for (int tries = keep_trying ? 150 : 1; tries > 0; tries--) {
+	for (int tries = keep_trying || (services_are_confined() && wait_status == 0) ? 150 : 1; tries > 0; tries--) {
 		int fd = unix_connect(inner_run_socket(), 0);
 		int answered = fd >= 0 && send_request(fd, &request) == 0 && read_line(fd, line) >= 0;
-		if (answered && read_line(fd, usage) >= 0 && strncmp(usage, "usage ", 6) == 0)
-			batch_report_text("usage", usage + 6);
+		if (answered)
+			read_end_lines(fd);
 		if (fd >= 0)
 			close(fd);
 		/* The answer may carry advice about the job's status. */

@@ -63,6 +63,9 @@ int ask_generations(const struct job *job, struct generations *generations);
 /* Reports how much output was written before the job was stopped at a checkpoint. */
 void ask_delivered(const struct job *job);
 
+/* Returns the exit status of a job whose program has ended with 0. Call it after ask_ended. */
+int ask_status_after_success(void);
+
 /* Makes ask_ended do nothing, because another process has become the deputy. */
 void ask_hand_over(void);
 

@@ -29,7 +29,7 @@ struct ports {
 };
 
 static struct ports forwarded, published, announced;
-static int forwards_agent, shares_network;
+static int forwards_agent, shares_network, is_confined;
 static long long refresh_at;
 
 static int has(const struct ports *ports, unsigned port)
@@ -55,6 +55,12 @@ void services_option(const char *record)
 		add(&published, (unsigned)atoi(colon == NULL ? record + 8 : colon + 1));
 	forwards_agent |= strcmp(record, "sshagent=1") == 0;
 	shares_network |= strcmp(record, "net=host") == 0;
+	is_confined |= strcmp(record, "confined=1") == 0;
+}
+
+int services_are_confined(void)
+{
+	return is_confined;
 }
 
 /* A loopback address, in network order. `rank` is 0 for none, and the highest one wins if a port has several. */
@@ -99,7 +105,7 @@ static void note_listener(const struct inet_diag_msg *socket, struct search *sea
 	/* In the network of an outer job, every listener is the user's or stands for one of hers at home. */
 	int is_own = socket->idiag_uid == geteuid() || inner_is_active();
 	/* The job itself must be able to bind a port that it publishes. */
-	if (service.rank == 0 || !is_own || has(&published, port))
+	if (service.rank == 0 || !is_own || has(&published, port) || (is_confined && !has(&forwarded, port)))
 		return;
 	add(&search->ports, port);
 	if (port == search->wanted && service.rank > search->found.rank)

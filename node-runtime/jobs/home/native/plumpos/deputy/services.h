@@ -19,4 +19,7 @@ long services_refresh(void);
 /* Sends the list of ports again, because a resumed job has an older one. */
 void services_announce_again(void);
 
+/* Whether home has said that the job is confined. It then reaches only the ports of --forward. */
+int services_are_confined(void);
+
 #endif

@@ -1,0 +1,37 @@
+// A user's list of `plumpos confine`, as the local HTTP API, her stored list and her checkpoints have it.
+import { boolean, type Decoded, integer, list, object, optional, text } from '../../base/decoder.ts';
+import { MAX_LISTED } from './listed-mounts.ts';
+
+/** An absolute path without empty names, `.` or `..`. */
+const paths = list(text({ max: 4096, pattern: /^\/$|^(?:\/(?!\.\.?(?:\/|$))[^/\0]+)+$/ }), MAX_LISTED);
+const LISTS = { write: paths, read: paths, hide: paths };
+
+export const decodeConfinement = object(LISTS);
+export type Confinement = Decoded<typeof decodeConfinement>;
+
+/** The body of `POST /v1/confinement`. A path leaves its other list when it is added to one. */
+export const decodeConfinementChange = object({
+  write: optional(paths),
+  read: optional(paths),
+  hide: optional(paths),
+  remove: optional(paths),
+  off: optional(boolean),
+});
+export type ConfinementChange = Decoded<typeof decodeConfinementChange>;
+
+export const decodeConfinementView = object({
+  confined: boolean,
+  ...LISTS,
+  /** Where home keeps the jobs' own /tmp, /var/tmp and ~/.cache. */
+  privateDirectory: text(),
+  /** The PIDs of the caller's jobs that have the rights from before the last change. */
+  earlierJobs: list(integer(1)),
+});
+export type ConfinementView = Decoded<typeof decodeConfinementView>;
+
+/** What home has refused a confined job. */
+export interface Refusals {
+  readonly texts: readonly string[];
+  /** It could not read something, which may have changed its result. */
+  readonly failsJob: boolean;
+}

@@ -1,0 +1,16 @@
+/* Names what the kernel refuses a confined server, and refuses the few things that the kernel cannot. */
+#ifndef HOMEFS_CONFINEMENT_H
+#define HOMEFS_CONFINEMENT_H
+
+#include "../request.h"
+
+/* Opens the directory in which the user's servers leave their notes for the agent. It needs root. */
+void confinement_open(const char *path);
+
+/* Call it as the user, before any thread starts. It does nothing unless she is confined. */
+void confinement_start(void);
+
+/* Runs the operation, unless it is refused. Returns its result for the host. */
+int confinement_run(struct request *request, operation *run);
+
+#endif
