@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 #include "grant.h"
-#include "server/subpaths.h"
+#include "subpaths.h"
 
 /* The calls of the newer mount interface, which not every C library has. */
 enum { OPEN_TREE = 428, MOVE_MOUNT = 429, SET_MOUNT_ATTRIBUTES = 442 };

@@ -10,7 +10,7 @@
 
 #include "native/records.h"
 #include "process.h"
-#include "server/subpaths.h"
+#include "subpaths.h"
 
 struct rule rules[MAX_RULES];
 int rule_count;

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "../subpaths.h"
 #include "cache/names.h"
-#include "subpaths.h"
 
 /* A lock file holds little more than a PID and a host name. */
 enum { MAX_LOCK_BYTES = 256 };

@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "../process.h"
+#include "../subpaths.h"
 #include "native/io.h"
-#include "subpaths.h"
 
 enum { MAX_TABLE_BYTES = 64 << 20 };
 

@@ -72,6 +72,12 @@ uint64_t stamp_of(const struct fuse_attr *attributes)
 	return stamp | 1;
 }
 
+uint64_t version_of(const struct fuse_attr *attributes)
+{
+	return stamp_of(&(struct fuse_attr){
+		.size = attributes->size, .mtime = attributes->mtime, .mtimensec = attributes->mtimensec });
+}
+
 int is_older(int64_t seconds, int age_s)
 {
 	return seconds < time(NULL) - age_s;

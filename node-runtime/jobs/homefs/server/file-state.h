@@ -36,6 +36,8 @@ int path_in_volume(int fd, char *path);
 
 /* A digest of the attributes that a change of the file alters. It is never 0. */
 uint64_t stamp_of(const struct fuse_attr *attributes);
+/* The stamp of the size and the mtime alone. */
+uint64_t version_of(const struct fuse_attr *attributes);
 
 /* Timestamps are coarse, so a second change within this time can leave a stamp as it is. */
 enum { TIMESTAMP_STEP_S = 2 };

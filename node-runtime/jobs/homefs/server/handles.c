@@ -14,6 +14,7 @@
 #include "cache/paths.h"
 #include "cache/programs.h"
 #include "cache/proofs.h"
+#include "cache/rechecks.h"
 #include "confined/grant-paths.h"
 #include "covered.h"
 #include "entries.h"
@@ -90,6 +91,8 @@ static struct handle *add_handle(struct request *request, int fd, uint32_t flags
 	node->opened[access]++;
 	node->is_precious |= node->cache->is_system;
 	node_hold(node);
+	if (host_caches)
+		rechecks_add_if_unwatched(node);
 	if (access != O_RDONLY)
 		programs_forget(node);
 	*out = (struct fuse_open_out){ .fh = id, .open_flags = flags & O_APPEND ? FOPEN_DIRECT_IO : 0 };

@@ -138,7 +138,9 @@ void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host,
 	announce(server_port);
 	block_replies_wake();
 	for (;;) {
-		int timeout_ms = locks_retry();
+		int timeout_ms = locks_retry(), recheck_ms = is_resting ? -1 : changes_check_open_files();
+		if ((unsigned)recheck_ms < (unsigned)timeout_ms)
+			timeout_ms = recheck_ms;
 		fds[POLL_WIRE] = wire_flush();
 		traffic_update(fds[POLL_WIRE].fd);
 		/* The host may have restarted, and its next client needs a new server. */

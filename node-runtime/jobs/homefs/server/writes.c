@@ -12,6 +12,7 @@
 #include "cache/host-cache.h"
 #include "cache/invalidations.h"
 #include "cache/programs.h"
+#include "cache/rechecks.h"
 #include "fence.h"
 #include "job-records.h"
 #include "lmdb.h"
@@ -35,6 +36,8 @@ static void note_written(struct node *node, uint64_t end)
 {
 	cache_on_write(node, end);
 	changes_read(node);
+	if (host_caches)
+		rechecks_add_after_own_write(node);
 }
 
 static int run_copy(struct work *work)
@@ -152,7 +155,7 @@ int writes_store(struct request *request)
 	error = done < in->size ? errno : 0;
 	note_written(request->node, in->offset + in->size);
 	if (error != 0)
-		cache_on_write_failed(request->node);
+		undo_on_host(request->node, in);
 	if (lmdb_end_write(&database, in->offset, 0) != 0) {
 		report_unsaved(request, handle, HOMEFS_DATABASE_CONFLICT);
 		return -handle->error;
@@ -178,9 +181,13 @@ int writes_merge(struct request *request)
 		error = set_appending(handle, 0) < 0 ? errno : handle->error;
 	if (error == 0)
 		error = lmdb_begin_write(&database, handle);
+	int was_current = rechecks_would_keep(node);
 	if (error == 0)
 		error = merge_changes(handle->fd, in, (const uint8_t *)request->data, request->data_length);
-	note_written(node, in->offset + in->size);
+	cache_on_write(node, in->offset + in->size);
+	changes_read(node);
+	if (was_current)
+		rechecks_accept(node);
 	if (error == 0)
 		error = lmdb_end_write(&database, in->offset, 1);
 	*(struct fuse_write_out *)request->out = (struct fuse_write_out){ .size = in->size };

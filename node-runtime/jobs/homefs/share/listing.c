@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "../server/subpaths.h"
+#include "../subpaths.h"
 #include "share-view.h"
 #include "shares.h"
 

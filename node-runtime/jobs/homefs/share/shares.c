@@ -10,7 +10,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "../server/subpaths.h"
+#include "../subpaths.h"
 
 static struct share shares[MAX_SERVED_SHARES];
 static size_t count;

@@ -13,6 +13,7 @@
 #include "invalidations.h"
 #include "native/clock.h"
 #include "programs.h"
+#include "rechecks.h"
 #include "watches.h"
 
 /* A lease begins when its reply arrives, so a barrier checks the leases of a longer time than they last. */
@@ -141,6 +142,17 @@ void changes_read(struct node *own)
 void changes_read_close(struct node *node)
 {
 	read_events(node, IN_CLOSE_WRITE);
+}
+
+static void drop_contents(struct node *node)
+{
+	if (node->program == NULL)
+		note_change(node, WITH_CONTENTS);
+}
+
+int changes_check_open_files(void)
+{
+	return rechecks_run(drop_contents);
 }
 
 void changes_gain_watch(struct node *node)

@@ -19,6 +19,9 @@ void changes_check_children(struct node *directory);
 /* For a node of which the host may have missed a change. */
 void changes_check_at_barrier(struct node *node);
 
+/* Runs the checks of rechecks.h that are due. Returns the time until the next one in ms, or -1. */
+int changes_check_open_files(void);
+
 void changes_gain_watch(struct node *node);
 void changes_lose_watch(struct node *node);
 

@@ -81,6 +81,8 @@ struct host_cache {
 	uint8_t has_unwatched_names;
 	/* The stamp of the attributes that the host last got, or 0. */
 	uint64_t stamp;
+	/* The version_of those attributes. */
+	uint64_t version;
 	/* The stamp of the directory when its unwatched names were last checked, or 0. */
 	uint64_t names_stamp;
 	/* The ctime that belongs to `stamp`, in seconds. */

@@ -1,6 +1,7 @@
 /* Sends the frames that update the host's kernel. */
 #include "invalidations.h"
 
+#include "rechecks.h"
 #include <string.h>
 
 #include "../../wire.h"
@@ -21,6 +22,8 @@ void invalidate_node(struct node *node, enum extent_of_change extent)
 	} out = { { sizeof out, FUSE_NOTIFY_INVAL_INODE, 0 },
 		  { .ino = node_id(node), .off = extent == WITH_CONTENTS ? 0 : -1 } };
 	struct frame frame = frame_for(node, FRAME_INVALIDATE);
+	if (extent == ATTRIBUTES_ONLY)
+		rechecks_add(node, 0);
 	cache_on_invalidated(node, extent);
 	frame.rights = cache_rights(node);
 	wire_send(frame, &out, sizeof out, NULL, 0);

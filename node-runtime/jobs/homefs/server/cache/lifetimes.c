@@ -81,6 +81,7 @@ void node_forget(struct node *node, uint64_t lookups)
 	names_drop_all(node);
 	list_remove(&node->by_identity);
 	list_remove(&node->by_lease);
+	list_remove(&node->by_recheck);
 	watches_remove(node);
 	cache_free(node);
 	free(node->program);
