@@ -7,7 +7,7 @@ import type { Refusals } from '../../common/model/job/confinement.ts';
 import { readText } from '../../system/linux/files/read-text.ts';
 import { type Owner, remedyFor, type Rule, ruleOf, sourceOf, TEMPORARY } from './core/grant-rules.ts';
 
-const KINDS = ['read', 'write', 'link', 'configuration', 'missed', 'created'] as const;
+const KINDS = ['read', 'write', 'link', 'configuration', 'missed', 'older', 'listed', 'created'] as const;
 type Kind = (typeof KINDS)[number];
 type Context = Owner & { readonly rules: readonly Rule[] };
 
@@ -53,16 +53,16 @@ function writableAround(bytes: string, { rules }: Context): string {
   return textOf(rule === undefined && stateOf(bytes)?.isDirectory() === true ? bytes : path.dirname(bytes));
 }
 
-/** The jobs' own cache directory makes no difference to a result. */
-function wordPrivateNote(kind: 'missed' | 'created', bytes: string, { uid, rules }: Context): string | undefined {
+/** Of the cache directory, only a file that is missed and not created anew is worth a warning. */
+function wordPrivateNote(kind: Kind, bytes: string, { uid, rules }: Context): string | undefined {
   const rule = ruleOf(rules, bytes);
-  if (rule === undefined || !TEMPORARY.includes(rule.path)) return undefined;
-  const directory = sourceOf(uid, rule);
+  if (rule?.kind !== 'private' || (kind !== 'missed' && !TEMPORARY.includes(rule.path))) return undefined;
+  const [directory, own] = [sourceOf(uid, rule), `the jobs' own ${textOf(rule.path)}`];
   const exists = stateOf(directory + bytes.slice(rule.path.length)) !== undefined;
-  if (exists !== (kind === 'created')) return undefined;
-  return kind === 'created'
-    ? `a confined job has left files in the jobs' own ${rule.path}, which is ${directory}`
-    : `a confined job did not find ${textOf(bytes)}, because the jobs have their own ${rule.path}`;
+  if (exists === (kind === 'missed')) return undefined;
+  if (kind === 'missed') return `a confined job did not find ${textOf(bytes)}, because it looked in ${own}`;
+  if (kind === 'older') return `a confined job used an older ${textOf(bytes)} than yours, from ${own}`;
+  return `a confined job has ${kind === 'listed' ? 'listed' : 'left files in'} ${own}, which is ${directory}`;
 }
 
 export function stateOf(bytes: string): Stats | undefined {

@@ -30,7 +30,7 @@ test.serial('a refused read fails the job, and the history records that', async 
       stderr: `plumpos run: warning: ${REFUSAL}\n`,
     });
   await sh.until(
-    'plumpos history --json | grep -o \'"status": *[0-9]*\' | tail -n 2 | tr -d " " | xargs',
+    'plumpos history ended --json | grep -o \'"status": *[0-9]*\' | tail -n 2 | tr -d " " | xargs',
     'status:1 status:1',
   );
 });
@@ -39,7 +39,7 @@ test.serial('a batch says a refusal once, logs each failure, and blames no host'
   const { status, stderr } = await sh.try(`plumpos batch --joblog log '${CARELESS} {}' ::: $(seq 12)`);
   t.is(status, 1);
   t.is(stderr.split(REFUSAL).length, 2, stderr);
-  t.notRegex(stderr, /\bn[12]\b/);
+  t.is(stderr.match(/warning/g)?.length, 1, stderr);
   t.is(await sh('tail -n +2 log | cut -f 7 | sort -u'), '1');
 });
 
@@ -62,8 +62,25 @@ test.serial('--hide and --read cure a refusal, and --remove undoes them', async 
 
 test.serial("a job reports what it misses and leaves in the jobs' own /tmp", async (t) => {
   const { stderr } = await sh.try("touch /tmp/input; plumpos run sh -c 'test -e /tmp/input; echo 1 >/tmp/output'");
-  t.regex(stderr, /did not find \/tmp\/input, because the jobs have their own \/tmp/);
+  t.regex(stderr, /did not find \/tmp\/input, because it looked in the jobs' own \/tmp/);
   t.is(await sh(`cat ${/left files in .* which is (.*)/.exec(stderr)?.[1]}/output`), '1');
+  const again = await sh.try("echo 2 >/tmp/output; plumpos run sh -c 'cat /tmp/output; echo /tmp/*'");
+  t.regex(again.stderr, /an older \/tmp\/output than yours.*\n.*has listed the jobs' own \/tmp/);
+  const many = await sh.try("plumpos run sh -c 'touch /tmp/first; for i in $(seq 300); do rm $(mktemp); done'");
+  t.regex(many.stderr, /has left files/);
+});
+
+test.serial('a job that leaves a background process has its own status', async (t) => {
+  t.like(await sh.try("plumpos run sh -c 'sleep 1 >/dev/null 2>&1 &'"), { status: 0, stderr: '' });
+  t.like(await sh.try(`plumpos run sh -c '${CARELESS}; sleep 1 >/dev/null 2>&1 &'`), { status: 1 });
+});
+
+test.serial("Slurm follows no host's link through one of the user's own", async (t) => {
+  await sh("ln -s .. up; plumpos run sh -c 'ln -s up/.settings planted; ln -s up/.new dangling; ln -s log.txt inner'");
+  for (const files of ['-o planted', '-o dangling', '-i planted -o copy'])
+    t.not((await sh.try(`sbatch --wait ${files} --wrap 'cat; echo host'`)).status, 0);
+  t.is(await sh('cat ~/.settings copy; ! test -e ~/.new'), 'exact');
+  t.is(await sh("sbatch -Q --wait -o inner --wrap 'echo host'; cat log.txt"), 'host');
 });
 
 for (const [command, reason] of [

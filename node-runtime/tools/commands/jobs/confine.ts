@@ -37,6 +37,10 @@ docs/guide/sharing.md says what it does not cover.`,
     if (view.confined) mkdirSync(path.join(os.homedir(), '.cache'), { recursive: true, mode: 0o700 });
     if (values.json) io.out(`${JSON.stringify(view)}\n`);
     else print(view, io);
+    if (action === 'off')
+      io.err(
+        'plumpos confine: waiting sweeps and Slurm jobs get all your files too, and hosts may have changed their scripts',
+      );
     if (view.earlierJobs.length > 0)
       io.err(`plumpos confine: these jobs keep their earlier rights until they end: ${view.earlierJobs.join(' ')}`);
     return EXIT.done;

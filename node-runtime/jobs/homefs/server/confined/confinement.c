@@ -44,8 +44,9 @@ static void note(const struct request *request, const char *kind, const char *pa
 	if (fd < 0 || fstat(notes, &state) < 0 || state.st_size > MAX_DIRECTORY_BYTES || fchmod(fd, 0600) < 0 ||
 	    fstat(fd, &state) < 0)
 		die("cannot note a refusal");
-	/* A job's last new files are those that it most likely leaves behind. */
-	if (state.st_size >= MAX_NOTE_BYTES && strcmp(kind, "created") == 0 && ftruncate(fd, 0) == 0)
+	/* A job most likely leaves its first and its last new files behind. */
+	if (state.st_size >= MAX_NOTE_BYTES && strcmp(kind, "created") == 0 && ftruncate(fd, MAX_NOTE_BYTES / 2) == 0 &&
+	    write_all(fd, "?", 2) == 0)
 		state.st_size = 0;
 	if (state.st_size < MAX_NOTE_BYTES && write_all(fd, path, strlen(path) + 1) < 0)
 		die("cannot note a refusal: %s", strerror(errno));
@@ -134,6 +135,9 @@ static int check_change(const struct request *request, const char *path)
 	char directory[PATH_BYTES];
 	uint32_t opcode = request->head->opcode;
 	enum rule_kind kind = grant_kind_of(path);
+	if (opcode == FUSE_OPEN && (((const struct fuse_open_in *)request->body)->flags & O_RDWR) &&
+	    !grant_allows_reading(kind) && access(FD_PATH(request->fd), R_OK) == 0)
+		note(request, "read", path);
 	if (!grant_allows_writing(kind))
 		return refuse_change(request, path);
 	if (has_second_node(opcode))
@@ -175,13 +179,23 @@ static int check_reading(const struct request *request, const char *path)
 	return access(FD_PATH(request->fd), R_OK) == 0 ? refuse(request, "read", path) : -EACCES;
 }
 
+static int is_newer(const struct stat *a, const struct stat *b)
+{
+	return a->st_mtime != b->st_mtime ? a->st_mtime > b->st_mtime : a->st_mtim.tv_nsec > b->st_mtim.tv_nsec;
+}
+
 /* Notes what a job misses or leaves in a private directory, so that it is no silent difference. */
 static void note_private(const struct request *request, const char *path, int result)
 {
 	char other[PATH_BYTES];
+	struct stat real, own;
 	uint32_t opcode = request->head->opcode;
 	if (opcode == FUSE_LOOKUP && result == -ENOENT && faccessat(AT_FDCWD, path, F_OK, 0) == 0)
 		note(request, "missed", path);
+	if (opcode == FUSE_OPENDIR && grant_leads_to_rule(path))
+		note(request, "listed", path);
+	if (opcode == FUSE_OPEN && stat(path, &real) == 0 && fstat(request->fd, &own) == 0 && is_newer(&real, &own))
+		note(request, "older", path);
 	if (result >= 0 && (opcode == FUSE_CREATE || opcode == FUSE_MKDIR))
 		note(request, "created", path);
 	if (result >= 0 && (opcode == FUSE_RENAME || opcode == FUSE_RENAME2) && !(request->flags & FLAG_RENAMING)) {

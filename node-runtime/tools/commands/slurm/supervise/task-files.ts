@@ -5,8 +5,6 @@ import {
   constants,
   fstatSync,
   ftruncateSync,
-  mkdirSync,
-  openSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -19,6 +17,7 @@ import { filePath } from '../file-pattern.ts';
 import { userSpool } from '../job-directory.ts';
 import type { JobLaunch, Task } from '../tasks.ts';
 import { TaskDirectory } from './task-directory.ts';
+import { openJobFile } from './listed-files.ts';
 
 const { O_APPEND, O_CREAT, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
 /** In append mode the deputy writes the file at home, so the output appears at once, and jobs can share a file. */
@@ -54,7 +53,7 @@ export function noteInLog(task: Task, launch: JobLaunch | undefined, text: strin
   using cleanUp = new DisposableStack();
   try {
     const file = filePath(launch.error, task);
-    writeSync(cleanUp.adopt(openSync(file, OUTPUT_FLAGS & ~O_CREAT), closeSync), `plumpos: ${text}\n`);
+    writeSync(cleanUp.adopt(openJobFile(file, OUTPUT_FLAGS & ~O_CREAT), closeSync), `plumpos: ${text}\n`);
   } catch {
     // The job's state has the result too.
   }
@@ -75,8 +74,7 @@ export class TaskFiles implements Disposable {
     if (!statSync(directory).isDirectory()) throw new Error(`${directory} is not a directory`);
     const open = (pattern: string, flags: number) => {
       const file = filePath(pattern, task);
-      if (flags === OUTPUT_FLAGS) mkdirSync(path.dirname(file), { recursive: true });
-      const fd = cleanUp.adopt(openSync(file, flags), closeSync);
+      const fd = cleanUp.adopt(openJobFile(file, flags), closeSync);
       this.#paths.set(fd, file);
       return fd;
     };

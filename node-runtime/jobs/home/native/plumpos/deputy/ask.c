@@ -325,9 +325,13 @@ void ask_ended(const struct job *job, int wait_status, int keep_trying)
 		report_end(job, wait_status, 0, keep_trying);
 }
 
-void ask_outlived(const struct job *job, int wait_status)
+unsigned char ask_outlived(const struct job *job, int wait_status)
 {
 	report_end(job, wait_status, 1, 1);
+	unsigned char verdict = (unsigned char)(is_answered | has_failed_read << 1);
+	/* The refusals of the background processes follow when those end. */
+	is_answered = 0;
+	return verdict;
 }
 
 /* Sends the request with the verb, frees it, and reads the answer. Returns -1 if none arrives in time. */
@@ -377,7 +381,9 @@ void ask_delivered(const struct job *job)
 	}
 }
 
-void ask_hand_over(void)
+void ask_hand_over(unsigned char verdict)
 {
+	is_answered = verdict & 1;
+	has_failed_read = verdict >> 1;
 	is_handed_over = 1;
 }

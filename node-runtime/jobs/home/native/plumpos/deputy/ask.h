@@ -55,7 +55,7 @@ void ask_note_usage(unsigned long long cpu_ms, unsigned long long resident_kb);
 void ask_ended(const struct job *job, int wait_status, int keep_trying);
 
 /* Reports the status of a program whose background processes run on. The calling process becomes the job's deputy. */
-void ask_outlived(const struct job *job, int wait_status);
+unsigned char ask_outlived(const struct job *job, int wait_status);
 
 /* Returns -1 if the agent does not answer within a second. */
 int ask_generations(const struct job *job, struct generations *generations);
@@ -66,8 +66,8 @@ void ask_delivered(const struct job *job);
 /* Returns the exit status of a job whose program has ended with 0. Call it after ask_ended. */
 int ask_status_after_success(void);
 
-/* Makes ask_ended do nothing, because another process has become the deputy. */
-void ask_hand_over(void);
+/* Makes ask_ended do nothing, because another process has become the deputy. Its ask_outlived gives the verdict. */
+void ask_hand_over(unsigned char verdict);
 
 /* Lists the signals that the job has not got yet, with bit 0 for signal 1. Returns -1 if the agent does not answer. */
 int ask_late_signals(const struct job *job, uint64_t signals);

@@ -12,7 +12,7 @@
 int successor_fork(const struct job *job, int wait_status)
 {
 	int ends[2];
-	char byte;
+	unsigned char verdict = 0;
 	witness_stop();
 	if (pipe2(ends, O_CLOEXEC) < 0)
 		return -1;
@@ -20,12 +20,13 @@ int successor_fork(const struct job *job, int wait_status)
 	/* The agent ends a job whose deputy is gone, so the original waits until the agent knows the successor. */
 	if (child == 0) {
 		batch_report_close();
-		ask_outlived(job, wait_status);
+		verdict = ask_outlived(job, wait_status);
+		write_all(ends[1], &verdict, 1);
 	}
 	close(ends[1]);
 	if (child > 0) {
-		read_some(ends[0], &byte, 1);
-		ask_hand_over();
+		read_some(ends[0], &verdict, 1);
+		ask_hand_over(verdict);
 	}
 	close(ends[0]);
 	return child < 0 ? -1 : child == 0;

@@ -130,12 +130,25 @@ static int run(char *const *arg, size_t count)
 	return -1;
 }
 
+/* A confined user's host may have put a link into the path. Her steps have this prefix. */
+static int enter_directory(char **arg)
+{
+	static const char PREFIX[] = "without-links-";
+	char real[PATH_MAX];
+	if (chdir(arg[DIRECTORY]) < 0)
+		return -1;
+	if (strncmp(arg[STEP], PREFIX, sizeof PREFIX - 1) != 0)
+		return 0;
+	arg[STEP] += sizeof PREFIX - 1;
+	return getcwd(real, sizeof real) != NULL && strcmp(real, arg[DIRECTORY]) == 0 ? 0 : stale();
+}
+
 int recreate_step(struct spec *spec, char **args)
 {
 	(void)args;
 	if (spec->args.count < COMMON_ARGS || drop_privileges(spec) < 0)
 		return 1;
-	if (chdir(spec->args.at[DIRECTORY]) == 0 && run(spec->args.at, spec->args.count) >= 0)
+	if (enter_directory(spec->args.at) == 0 && run(spec->args.at, spec->args.count) >= 0)
 		return fflush(stdout) != 0;
 	fputs(errno == ESTALE ? "the file has changed meanwhile" : strerror(errno), stdout);
 	return 1;

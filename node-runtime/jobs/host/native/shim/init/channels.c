@@ -100,7 +100,8 @@ void channels_poll(struct pollfd *fds)
 static void count_taken(struct sink *in)
 {
 	int unread = 0;
-	if (in->fd >= 0 && ioctl(in->fd, FIONREAD, &unread) == 0)
+	/* The program can write to its own stdin. */
+	if (in->fd >= 0 && ioctl(in->fd, FIONREAD, &unread) == 0 && (uint64_t)unread <= in->ring.base - in->taken)
 		in->taken = in->ring.base - (uint64_t)unread;
 }
 
