@@ -56,6 +56,10 @@ export class Balancer implements Disposable {
     this.#admission.offer();
   }
 
+  unclaimedSlots(): number {
+    return this.#context.reservations.unclaimedSlots;
+  }
+
   /** Whether no member has had work for a while. */
   get isIdle(): boolean {
     const { clock, view, settings } = this.#context;

@@ -12,6 +12,7 @@ export interface MemberAgent extends Disposable {
   receive(from: Handle, message: LoadMessage): void;
   /** Missing if the policy has no queue. */
   enqueue?(job: WaitingJob): Disposable;
+  unclaimedSlots?(): number;
   place(job: NewJob, done: (place: StartPlace) => void): void;
   arriving(from: Handle, seq: number): (() => void) | undefined;
   finished?(job: JobFacts): void;

@@ -49,6 +49,7 @@ export class Simulation implements SimWorld {
     this.#network = new SimNetwork(this.clock, this.random, size, (from, to, message) => {
       const member = this.#members[to];
       if (member?.on) member.agent?.receive(from, message);
+      return member?.on === true;
     });
   }
 
@@ -63,6 +64,9 @@ export class Simulation implements SimWorld {
       this.clock.pass(POLL_INTERVAL_MS);
       this.measures.sample(this.#members, this.clock.now());
       this.#network.sample();
+      for (const { on, handle, agent } of dynamic ? this.#members : [])
+        if (on && this.#network.isSettled(handle) && (agent?.unclaimedSlots?.() ?? 0) > 0)
+          throw new Error(`member ${handle + 1} has leaked a slot after ${this.clock.now()} ms`);
       const since = this.measures.balancedSinceS;
       if (!dynamic && since !== undefined && this.clock.now() / 1000 - since > SETTLE_S) break;
     }

@@ -33,9 +33,10 @@ export class DemoWorld implements SimWorld {
     this.#onMoved = onMoved;
     this.all = this.#alive = Array.from({ length: members }, (_, handle) => new DemoMember(handle, this));
     this.home = this.member(HOME);
-    this.#network = new SimNetwork(this.clock, this.random, { members, loss: 0 }, (from, to, message) =>
-      this.member(to).agent?.receive(from, message),
-    );
+    this.#network = new SimNetwork(this.clock, this.random, { members, loss: 0 }, (from, to, message) => {
+      this.member(to).agent?.receive(from, message);
+      return true;
+    });
     for (const member of this.all) member.boot();
     this.#tick();
   }

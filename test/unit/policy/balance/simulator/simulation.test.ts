@@ -116,3 +116,16 @@ test('simulated CPUs are shared evenly, and a job ends when it has received its 
   t.is(b.leftS, 0);
   t.is(cpu.nextEnd(5000)?.ms, 2000);
 });
+
+for (const loss of [0, 0.02])
+  test(`members with 16 CPUs leak no slot in a long sweep, when ${100 * loss} % of the datagrams are lost`, (t) => {
+    const { members, jobs, ...batch } = shipped('batch');
+    const scenario = {
+      ...batch,
+      members: [{ ...members[0], count: 4, cpus: 16 }],
+      jobs: [{ ...jobs[0], count: 1500, cpuS: [0.5, 2] }],
+      loss,
+      seconds: 100,
+    };
+    for (const seed of [1, 2, 3]) t.is(playPlumpos(scenario, seed).finished, 1500);
+  });
