@@ -39,6 +39,10 @@ export const MOUNT_ROUTES: readonly Route[] = [
   {
     method: 'GET',
     path: '/v1/file-traffic',
-    run: (_, { uid }) => ({ json: readFileTraffic(PATHS.run, requireUid(uid)) }),
+    run: (_, { uid }) => {
+      // The engine of 32-bit nodes lacks this function.
+      const agentBusyMs = Math.round(performance.eventLoopUtilization?.().active ?? 0);
+      return { json: { ...readFileTraffic(PATHS.run, requireUid(uid)), agentBusyMs } };
+    },
   },
 ];

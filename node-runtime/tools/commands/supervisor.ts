@@ -6,12 +6,22 @@ import { Store } from '../client/store/store.ts';
 import { clusterPlace } from './batch/place.ts';
 import { SlurmTasks } from './slurm/supervise/slurm-tasks.ts';
 import { SweepProcesses } from './sweeps/sweep-processes.ts';
+import { updateList } from './slurm/supervise/listed-files.ts';
+import path from 'node:path';
+import os from 'node:os';
+import { ADVICE_FILE, storeAdvice } from './batch/stored-advice.ts';
+import { watchTraffic } from './batch/traffic-summary.ts';
 
 const POLL_INTERVAL_MS = 200;
 
 export async function runSupervisor(): Promise<number> {
   using store = new Store();
-  const parts = [new SweepProcesses(store), new SlurmTasks(store, await clusterPlace({}))];
+  await updateList();
+  const watch = await watchTraffic(os.homedir());
+  const parts = [new SweepProcesses(store), new SlurmTasks(store, await clusterPlace({}))] as const;
+  const { facts } = parts[1];
+  const factsNow = () => ({ jobsMs: facts.jobsMs, ownPaths: [...facts.directories] });
+  await using _advice = storeAdvice(path.join(store.directory, ADVICE_FILE), watch, factsNow);
   const hasWork = () => parts.some((part) => part.hasWork());
   // The store disappears when the head leaves its cluster.
   for (; existsSync(store.directory); await sleep(POLL_INTERVAL_MS))

@@ -1,5 +1,5 @@
 // What the hosts of a user's jobs have cost home's link, as the local HTTP API has it.
-import { bytes, type Decoded, integer, list, object } from '../../base/decoder.ts';
+import { bytes, type Decoded, integer, list, object, optional } from '../../base/decoder.ts';
 
 /** Home keeps the paths of this many opens, each in a record of this size. */
 export const TRAFFIC_SAMPLES = 64;
@@ -17,6 +17,8 @@ export const decodeFileTraffic = object({
   busyMs: integer(),
   /** The opens for reading that went home. Those of installed software do not. */
   opens: integer(),
+  /** For how long the agent's main thread has worked, for all users. */
+  agentBusyMs: optional(integer()),
   /** Some of the last of those opens, each with the value of `opens` at that time. */
   samples: list(object({ open: integer(), path: bytes(TRAFFIC_SAMPLE_BYTES) }), TRAFFIC_SAMPLES),
 });

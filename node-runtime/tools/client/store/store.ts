@@ -8,6 +8,8 @@ import { BUSY_MARKER } from '../../../common/model/job/submission.ts';
 import { fullDiskAmong } from './full-disk.ts';
 import { agentClient } from '../agent-client.ts';
 import { isInsideJob } from '../agent-restarts.ts';
+import { open } from 'node:fs/promises';
+import { groupCommit } from '../../../common/base/group-commit.ts';
 
 const FILE_NAME = 'store.db';
 const LOCK_TIMEOUT_MS = 60_000;
@@ -88,6 +90,22 @@ export class Store implements Disposable {
   run(sql: string, ...values: SQLInputValue[]): number {
     return this.#guarded(() => Number(this.#statement(sql).run(...values).changes));
   }
+
+  /** Like {@link run}, but the change is on the disk only after {@link flush}. */
+  runUnflushed(sql: string, ...values: SQLInputValue[]): number {
+    this.#database.exec('PRAGMA synchronous = NORMAL');
+    try {
+      return this.run(sql, ...values);
+    } finally {
+      this.#database.exec('PRAGMA synchronous = FULL');
+    }
+  }
+
+  /** Callers share the wait, beside the event loop. SQLite has no lock on its log that this close could release. */
+  readonly flush = groupCommit<void>(async () => {
+    await using log = await open(path.join(this.directory, `${FILE_NAME}-wal`), 'r');
+    await log.datasync();
+  });
 
   transaction<T>(work: () => T): T {
     this.run('BEGIN IMMEDIATE');

@@ -28,7 +28,7 @@ export interface DeputyOptions {
   /** Signals reach all of the job's foreground processes, and not only its program. */
   readonly signalsGroup?: boolean;
   /** Called when the job has its turn. It starts only if the result is true. */
-  readonly confirm?: () => boolean;
+  readonly confirm?: () => Promise<boolean>;
   /** Called when a job with `confirm` has its place in home's queue. It may be called again. */
   readonly onEntered?: () => void;
   readonly onStarted?: () => void;
@@ -143,9 +143,8 @@ export class Deputy {
     if (name === 'warning') onWarning(line.slice(name.length + 1));
     // The agent of an earlier release sends `confirm` without `entered`.
     if (name === 'entered' || name === 'confirm') onEntered?.();
-    if (name !== 'confirm') return;
-    if (confirm?.() === true) stream.write('\n');
-    else this.signal('SIGKILL');
+    if (name === 'confirm')
+      void confirm?.().then((mayStart) => (mayStart ? stream.write('\n') : this.signal('SIGKILL')));
   }
 
   async #reap(): Promise<WaitStatus> {

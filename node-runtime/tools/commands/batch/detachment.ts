@@ -40,6 +40,7 @@ export interface JobRecords {
 }
 
 export interface Detachment {
+  readonly adviceFile: string;
   readonly number: number;
   readonly records: JobRecords;
   readonly gate: JobGate;

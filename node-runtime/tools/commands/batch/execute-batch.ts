@@ -13,8 +13,9 @@ import { fittingJobs, type Place } from './place.ts';
 import type { Progress } from './progress.ts';
 import { ResultsDirectory } from './results-directory.ts';
 import { Batch } from './run-batch.ts';
-import { watchTraffic } from './traffic-summary.ts';
+import { watchTraffic, type WorkFacts } from './traffic-summary.ts';
 import os from 'node:os';
+import { storeAdvice } from './stored-advice.ts';
 
 /** The status that a shell reports for a program that SIGPIPE ended. */
 const SIGPIPE_STATUS = 141;
@@ -28,20 +29,31 @@ export interface Execution {
 
 /** Runs the jobs, prints the summary and returns the exit status. @throws the reason of `io.signal` if that aborts */
 export async function executeBatch(batch: OpenBatch, execution: Execution, io: Io): Promise<number> {
-  const [{ settings, names }, { progress }] = [batch, execution];
+  const [{ settings, names }, { progress, detached }] = [batch, execution];
   using results = settings.results === undefined ? undefined : new ResultsDirectory(settings.results, names);
   // Scripts and cron take any output on stderr for trouble.
   const showsUsage = io.interactive || settings.bar || settings.summary;
-  const trafficLines = showsUsage ? await watchTraffic(settings, io.env['HOME']) : undefined;
+  const watch = showsUsage || detached !== undefined ? await watchTraffic(io.env['HOME']) : undefined;
+  const facts = () => factsOf(batch, progress, detached?.limit());
+  await using _advice = watch && detached && storeAdvice(detached.adviceFile, watch, facts);
   try {
     await runJobs(batch, execution, results, io);
   } finally {
-    const usage =
-      trafficLines === undefined ? [] : [...progress.usage.lines(), ...(await trafficLines(progress.usage.totalMs))];
+    const traffic = showsUsage ? await watch?.(facts()) : undefined;
+    const lines = traffic && [...traffic.figures, ...traffic.advice].map((line) => `plumpos batch: ${line}`);
+    const usage = lines === undefined ? [] : [...progress.usage.lines(), ...lines];
     for (const line of [...usage, ...progress.summary()]) io.err(line);
   }
   io.signal.throwIfAborted();
   return progress.exitStatus;
+}
+
+function factsOf({ settings, place }: OpenBatch, { usage }: Progress, throttle: number | undefined): WorkFacts {
+  const ownPaths = ['.', settings.results, settings.joblog].filter((each) => each !== undefined);
+  const slots = Math.min(fittingJobs(place, settings.cores), throttle ?? windowFor(place, settings));
+  const isGroupable = !settings.pipe && !settings.multiple && settings['max-replace-args'] === undefined;
+  const starts = { jobs: usage.jobs, slots, groupSize: settings['max-args'] ?? 1 };
+  return { jobsMs: usage.totalMs, ownPaths, ...(isGroupable && starts.groupSize > 0 && { starts }) };
 }
 
 async function runJobs(

@@ -8,7 +8,7 @@ import { type JobLog, type LogEntry, lineOf } from './job-log.ts';
  * The least time between the starts of two commits. A commit costs about a third of a job's start in CPU time, and a
  * power cut repeats the jobs that wait for it.
  */
-const COMMIT_INTERVAL_MS = 250;
+export const COMMIT_INTERVAL_MS = 250;
 
 export interface RecorderDeps {
   readonly log: Pick<JobLog, 'append' | 'size'>;

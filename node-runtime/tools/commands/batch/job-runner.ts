@@ -221,7 +221,7 @@ export class JobRunner {
       task,
       onWarning: warn,
       onStarted: () => waits?.started(),
-      ...(pass && { confirm: pass.confirm }),
+      ...(pass && { confirm: async () => pass.confirm() }),
     };
     const deputy = (this.#newest = new Deputy([...runOptions, '--', ...argv], env, [input, ...fds], options));
     if (pass !== undefined) pass.deputy = deputy;

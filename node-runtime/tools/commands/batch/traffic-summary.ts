@@ -1,10 +1,10 @@
-// The lines of a batch's summary about what its hosts have read from home.
+// The lines of a batch's summary about what its hosts have read from home, and what has limited it.
 import { withoutControls } from '../../../common/base/controls.ts';
 import { shellWord } from '../../../common/base/shell-word.ts';
 import type { FileTraffic } from '../../../common/model/job/file-traffic.ts';
 import { agentClient } from '../../client/agent-client.ts';
 import { type BatchFacts, installedSuggestion } from './installed-suggestion.ts';
-import type { Settings } from './open-batch.ts';
+import { groupLines, type StartFacts } from './group-suggestion.ts';
 
 const MB = 2 ** 20;
 const ANSWER_TIMEOUT_MS = 5000;
@@ -13,28 +13,31 @@ const MIN_LIMITED_MS = 2000;
 const LINK_SHARE = 1 / 2;
 const DELAY_SHARE = 1 / 3;
 
-/** Returns a function that gives the lines for the time since this call. Without an agent's answer there are none. */
-export async function watchTraffic(
-  { results, joblog }: Settings,
-  home: string | undefined,
-): Promise<(jobsMs: number) => Promise<string[]>> {
+export type WorkFacts = Pick<BatchFacts, 'jobsMs' | 'ownPaths'> & { readonly starts?: StartFacts };
+/** Returns the lines for the time so far. Without an agent's answer there are none. */
+export type TrafficWatch = (facts: WorkFacts) => Promise<Readonly<Record<'figures' | 'advice', readonly string[]>>>;
+
+export async function watchTraffic(home: string | undefined): Promise<TrafficWatch> {
   const read = () =>
     agentClient(AbortSignal.timeout(ANSWER_TIMEOUT_MS))
       .fileTraffic()
       .catch(() => undefined);
   const [before, begun, begunMs] = [await read(), performance.now(), Date.now()];
-  const ownPaths = ['.', results, joblog].filter((each) => each !== undefined);
-  return async (jobsMs) => {
+  return async (facts) => {
     const after = await read();
-    if (before === undefined || after === undefined) return [];
-    return trafficLines(trafficBetween(before, after), performance.now() - begun, { jobsMs, begunMs, ownPaths, home });
+    if (before === undefined || after === undefined) return { figures: [], advice: [] };
+    const [{ starts, jobsMs }, elapsedMs] = [facts, performance.now() - begun];
+    const lines = trafficLines(trafficBetween(before, after), elapsedMs, { ...facts, begunMs, home });
+    const times = { elapsedMs, jobsMs, agentBusyMs: (after.agentBusyMs ?? 0) - (before.agentBusyMs ?? 0) };
+    const groups = starts === undefined || elapsedMs < MIN_LIMITED_MS ? [] : groupLines(starts, times);
+    return { figures: lines.slice(0, 1), advice: [...lines.slice(1), ...groups] };
   };
 }
 
 /** Home counts for each user, so this includes her other jobs of the same time. */
 export function trafficBetween(before: FileTraffic, after: FileTraffic): FileTraffic {
   const hasRestarted = after.bytes < before.bytes;
-  const grown = (key: Exclude<keyof FileTraffic, 'samples'>) =>
+  const grown = (key: Exclude<keyof FileTraffic, 'samples' | 'agentBusyMs'>) =>
     Math.max(0, after[key] - (hasRestarted ? 0 : before[key]));
   return {
     bytes: grown('bytes'),
@@ -57,7 +60,7 @@ export function trafficLines(traffic: FileTraffic, elapsedMs: number, batch: Bat
     `your hosts read ${megabytes} MB from this PC, and waited for ${roundTrips} round trips`,
     ...(elapsedMs < MIN_LIMITED_MS ? [] : limitLines(traffic, elapsedMs, batch.jobsMs)),
     ...(isPrintable ? [`to save round trips, run: plumpos mounts --installed ${shellWord(directory)}`] : []),
-  ].map((line) => `plumpos batch: ${line}`);
+  ];
 }
 
 function limitLines({ busyMs, delayMs }: FileTraffic, elapsedMs: number, jobsMs: number): string[] {

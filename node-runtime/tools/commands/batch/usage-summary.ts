@@ -32,6 +32,10 @@ export class UsageSummary {
   /** The time of all jobs together. */
   totalMs = 0;
 
+  get jobs(): number {
+    return this.#elapsedMs.count;
+  }
+
   add({ elapsedMs, cpuMs, peakBytes }: JobTotals): void {
     this.totalMs += elapsedMs;
     this.#elapsedMs.add(elapsedMs);

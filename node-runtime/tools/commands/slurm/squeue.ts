@@ -7,6 +7,9 @@ import { existingStore } from './store-in-job.ts';
 import { idsOf, taskFilter, tasksOfIds } from './task-filter.ts';
 import { ENDED_MS, endOf, type Line, linesOf, memoryText, spanText, timeText } from './task-lines.ts';
 import { PARTITION, readTasks, STATES } from './tasks.ts';
+import { ADVICE_FILE } from '../batch/stored-advice.ts';
+import path from 'node:path';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 
 const DEFAULT_FORMAT = '%.18i %.9P %.8j %.8u %.2t %.10M %.6D %R';
 /** By the options that choose them. */
@@ -105,6 +108,13 @@ export const squeue = defineSlurmCommand({
         .map((line) => formatLine(format, line))
         .join(''),
     );
+    if (store !== undefined && io.interactive) printAdviceOnce(path.join(store.directory, ADVICE_FILE), io.err);
     return EXIT.done;
   },
 });
+
+function printAdviceOnce(file: string, print: (line: string) => void): void {
+  if (!existsSync(file)) return;
+  for (const line of readFileSync(file, 'utf8').trimEnd().split('\n')) print(`plumpos: ${line}`);
+  rmSync(file, { force: true });
+}

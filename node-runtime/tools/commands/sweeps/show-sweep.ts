@@ -7,9 +7,12 @@ import type { SweepDetails, SweepJob } from '../../../common/model/job/submissio
 import { tableText } from '../../../common/terminal/table.ts';
 import { agentClient } from '../../client/agent-client.ts';
 import { sweepDetails } from '../../client/store/sweep-details.ts';
-import { sweepRow } from '../../client/store/sweep-rows.ts';
+import { sweepDirectory, sweepRow } from '../../client/store/sweep-rows.ts';
 import { editNotices } from './sweep-notices.ts';
 import { numbersOf, storeWith } from './sweep-numbers.ts';
+import { existsSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { ADVICE_FILE } from '../batch/stored-advice.ts';
 
 /** With these limits the output fits a screen of 24 lines. */
 const MAX_JOBS_PER_STATE = 4;
@@ -27,6 +30,8 @@ export async function show(
   const isWhole = options.all || options.json;
   const details = sweepDetails(store, number, listed, isWhole ? Infinity : MAX_JOBS_PER_STATE);
   io.out(options.json ? `${JSON.stringify(details)}\n` : detailsText(details, isWhole));
+  const advice = path.join(sweepDirectory(store, number), ADVICE_FILE);
+  if (!options.json && existsSync(advice)) io.out(readFileSync(advice, 'utf8'));
   return EXIT.done;
 }
 

@@ -8,7 +8,7 @@ import { processIo } from '../../../common/cli/process-io.ts';
 import type { Io } from '../../../common/cli/verb.ts';
 import { fullDiskAmong, lacksSpace } from '../../client/store/full-disk.ts';
 import type { Store } from '../../client/store/store.ts';
-import { pauseText, programsIn, type SweepRow, sweepRow } from '../../client/store/sweep-rows.ts';
+import { pauseText, programsIn, sweepDirectory, type SweepRow, sweepRow } from '../../client/store/sweep-rows.ts';
 import { BATCH_OPTIONS } from '../batch/batch-options.ts';
 import type { Detachment, JobWaits, Persist } from '../batch/detachment.ts';
 import { executeBatch } from '../batch/execute-batch.ts';
@@ -29,6 +29,7 @@ import { SweepWaits } from './sweep-waits.ts';
 import { SpaceShortage } from '../../client/store/space-shortage.ts';
 import { SweepJobRecords } from './job-records.ts';
 import { SweepSteering } from './sweep-steering.ts';
+import { ADVICE_FILE } from '../batch/stored-advice.ts';
 
 const POLL_INTERVAL_MS = 500;
 const TURN_POLL_MS = 2000;
@@ -151,6 +152,7 @@ export class SweepRun {
     const [versions, records, steering] = [this.#versions, this.#records, this.#steering];
     return {
       number,
+      adviceFile: path.join(sweepDirectory(this.#store, number), ADVICE_FILE),
       records,
       gate: steering.gate,
       limit: () => steering.limit(),

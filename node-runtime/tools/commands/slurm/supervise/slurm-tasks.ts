@@ -18,6 +18,7 @@ import { emptySpool } from './task-directory.ts';
 import { recordResult, recordStart, recoverTasks } from './task-records.ts';
 import { type Result, TaskRun } from './task-run.ts';
 import { isNearlyFull } from '../../../client/store/space-shortage.ts';
+import { COMMIT_INTERVAL_MS } from '../../batch/job-recorder.ts';
 
 const RETRY_DELAY_MS = 5000;
 /** Jobs with other needs than those ahead of them may add this many waiting deputies. */
@@ -32,11 +33,21 @@ export class SlurmTasks {
   readonly #jobLimit: JobLimit;
   /** By task id. A task stays here until its result is on record. */
   readonly #runs = new Map<number, TaskRun>();
-  readonly #record = groupCommit<{ task: Task; result: Result }>((ends) => this.#commit(ends));
+  #nextCommitAt = 0;
+  readonly #record = groupCommit<{ task: Task; result: Result }>(
+    (ends) => this.#commit(ends),
+    async () => {
+      await sleep(Math.max(0, this.#nextCommitAt - performance.now()));
+      this.#nextCommitAt = performance.now() + COMMIT_INTERVAL_MS;
+    },
+  );
   /** The store's version at the last pass, or undefined if this process has changed something since. */
   #version: number | undefined;
   /** The earliest --begin that was still ahead at the last pass. */
   #nextBegin = Infinity;
+
+  /** The time and the directories of the jobs that have ended. */
+  readonly facts = { jobsMs: 0, directories: new Set<string>() };
 
   constructor(store: Store, place: Place) {
     this.#store = store;
@@ -139,6 +150,8 @@ export class SlurmTasks {
     const run = new TaskRun(task, launch, this.#place, (pid) => this.#recordStart(task, pid), previous);
     this.#runs.set(task.id, run);
     let result = await run.result;
+    this.facts.jobsMs += run.elapsedMs;
+    this.facts.directories.add(task.definition.directory);
     const isRefused = result.wasRefused === true;
     if (result.fullDirectory !== undefined && task.definition.requeues && isNearlyFull(result.fullDirectory)) {
       const awaitsSpace = this.#troubles.holdForSpace(task, result.fullDirectory);
@@ -152,15 +165,15 @@ export class SlurmTasks {
     this.#version = undefined;
   }
 
-  #recordStart(task: Task, pid: number): boolean {
+  #recordStart(task: Task, pid: number): ReturnType<typeof recordStart> {
     this.#version = undefined;
     try {
       // Of two submissions at the same moment, the one with the lower number may have reached the store later.
-      if (task.definition.dependency?.isSingleton === true && outcomeOf(this.#store, task) !== 'met') return false;
+      if (task.definition.dependency?.isSingleton === true && outcomeOf(this.#store, task) !== 'met') return undefined;
       return recordStart(this.#store, task, pid);
     } catch {
       // The disk is full. The job does not start, and is submitted again.
-      return false;
+      return undefined;
     }
   }
 

@@ -9,11 +9,11 @@ const MAX_RESTARTS = 5;
 /** sacct remembers a job for this long after the last of its tasks has ended. */
 const KEPT_MS = 30 * 86_400_000;
 
-/** Returns false if the task has been cancelled or held. Once this is on the disk, the task never starts again unasked. */
-export function recordStart(store: Store, { id }: Task, pid: number): boolean {
+/** Returns undefined if the task has been cancelled or held. Once this is on the disk, it never starts again unasked. */
+export function recordStart(store: Store, { id }: Task, pid: number): { readonly flushed: Promise<void> } | undefined {
   const sql =
     "UPDATE tasks SET state = 'RUNNING', pid = ?, started = ? WHERE id = ? AND state = 'PENDING' AND NOT isHeld";
-  return store.run(sql, pid, Date.now(), id) === 1;
+  return store.runUnflushed(sql, pid, Date.now(), id) === 1 ? { flushed: store.flush() } : undefined;
 }
 
 function mayRequeue({ restarts, askedRestarts, definition }: Task): boolean {

@@ -17,6 +17,7 @@ import { missedCommand } from '../replaced-path.ts';
 import { idText, type JobLaunch, type State, type Task, type TaskRow } from '../tasks.ts';
 import { directoryFault, filesTrouble, TaskFiles } from './task-files.ts';
 import type { JobLabel } from '../../../../common/model/job/job-label.ts';
+import { updateList } from './listed-files.ts';
 
 /** The time between SIGTERM and SIGKILL, which is Slurm's default KillWait. */
 const KILL_WAIT_MS = 30_000;
@@ -54,6 +55,8 @@ export function lossNotice(task: Task): string {
   return `job ${idText(task)} was lost; ${advice}`;
 }
 
+/** Commits the start with the deputy's PID, or returns undefined if the job must not start. */
+type RecordStart = (pid: number) => { readonly flushed: Promise<void> } | undefined;
 type Exit = Awaited<Deputy['exit']>;
 
 export class TaskRun {
@@ -72,11 +75,8 @@ export class TaskRun {
   #hasExited = false;
   #endedAs: keyof typeof END_CAUSES | undefined;
 
-  /**
-   * @param recordStart commits the start with the deputy's PID, and returns false if the job must not start
-   * @param previous the run that must enter home's queue first. Deputies that start together reach it in any order.
-   */
-  constructor(task: Task, launch: JobLaunch, place: Place, recordStart: (pid: number) => boolean, previous?: TaskRun) {
+  /** @param previous the run that must enter home's queue first. Deputies that start together reach it in any order. */
+  constructor(task: Task, launch: JobLaunch, place: Place, recordStart: RecordStart, previous?: TaskRun) {
     this.task = task;
     this.#launch = launch;
     this.result = this.#run(place, recordStart, previous?.entered).catch((error: unknown): Result => {
@@ -89,6 +89,10 @@ export class TaskRun {
 
   get hasStarted(): boolean {
     return this.#startedAt !== undefined;
+  }
+
+  get elapsedMs(): number {
+    return this.#startedAt === undefined ? 0 : performance.now() - this.#startedAt;
   }
 
   get isCancelled(): boolean {
@@ -129,10 +133,24 @@ export class TaskRun {
     this.#deputy?.terminate(true, KILL_WAIT_MS);
   }
 
-  async #run(place: Place, recordStart: (pid: number) => boolean, turn?: Promise<unknown>): Promise<Result> {
+  /** The job counts as started at once, but its program runs only when that would outlast a power cut. */
+  async #confirm(files: TaskFiles, record: () => ReturnType<RecordStart>): Promise<boolean> {
+    const hasFiles = files.areCurrent() && filesTrouble(this.task, this.#launch) === undefined;
+    const start = this.#endedAs === undefined && hasFiles ? record() : undefined;
+    if (start === undefined) return false;
+    this.#startedAt = performance.now();
+    if (!this.#launch.appends) files.truncateOutput();
+    const problem = await start.flushed.then(() => undefined, messageOf);
+    if (this.#hasExited) return false;
+    if (problem !== undefined) files.note(`the job has not run, because its start cannot be recorded: ${problem}`);
+    return problem === undefined && this.#endedAs === undefined;
+  }
+
+  async #run(place: Place, recordStart: RecordStart, turn?: Promise<unknown>): Promise<Result> {
     await turn;
+    if (place.jobs !== undefined) await updateList();
     if (this.#endedAs !== undefined) return { state: 'PENDING' };
-    const [task, { args, appends, umask }] = [this.task, this.#launch];
+    const [task, { args, umask }] = [this.task, this.#launch];
     const { directory, runOptions } = task.definition;
     const fault = directoryFault(task);
     if (fault !== undefined) return launchFailure(fault);
@@ -141,13 +159,6 @@ export class TaskRun {
     // Nothing else runs between this call and the start of the deputy, which inherits the mask.
     process.umask(umask);
     using files = (this.#files = new TaskFiles(task, this.#launch));
-    const confirm = () => {
-      const hasFiles = files.areCurrent() && filesTrouble(task, this.#launch) === undefined;
-      if (this.#endedAs !== undefined || !hasFiles || !recordStart(deputy.pid)) return false;
-      this.#startedAt = performance.now();
-      if (!appends) files.truncateOutput();
-      return true;
-    };
     const env = this.#environment(files);
     // A warning about the start follows the job's output, so that the log begins as it does with Slurm.
     const startWarnings: string[] = [];
@@ -159,7 +170,7 @@ export class TaskRun {
       onStarted: () => (isRunning = true),
       cwd: directory,
       signalsGroup: true,
-      confirm,
+      confirm: (): Promise<boolean> => this.#confirm(files, () => recordStart(deputy.pid)),
       onEntered: this.#entered.resolve,
     };
     const deputy = (this.#deputy = new Deputy([...runOptions, '--', files.script, ...args], env, files.stdio, options));

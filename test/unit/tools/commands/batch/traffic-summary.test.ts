@@ -4,6 +4,7 @@ import os from 'node:os';
 import path from 'node:path';
 import test from 'ava';
 import { trafficBetween, trafficLines } from '#runtime/tools/commands/batch/traffic-summary.ts';
+import { groupLines } from '#runtime/tools/commands/batch/group-suggestion.ts';
 
 const NONE = { bytes: 0, roundTrips: 0, delayMs: 0, busyMs: 0, opens: 0, samples: [] };
 const SOME = { ...NONE, bytes: 138 * 2 ** 20, roundTrips: 9000 };
@@ -12,7 +13,7 @@ const BATCH = { jobsMs: 30_000, begunMs: Number.POSITIVE_INFINITY, ownPaths: [],
 test('a batch that ran at home says nothing, and any other says how much was read', (t) => {
   t.deepEqual(trafficLines(NONE, 10_000, BATCH), []);
   t.deepEqual(trafficLines({ ...SOME, busyMs: 4000, delayMs: 9000 }, 10_000, BATCH), [
-    'plumpos batch: your hosts read 138 MB from this PC, and waited for 9000 round trips',
+    'your hosts read 138 MB from this PC, and waited for 9000 round trips',
   ]);
 });
 
@@ -38,7 +39,7 @@ test('a declaration is suggested where it pays, and never for a directory with r
     trafficLines({ ...traffic, ...more }, 10_000, { ...BATCH, ...batch }).find((line) => line.includes('--installed'));
   t.is(suggestion(), undefined, 'nothing marks it as software');
   mkdirSync(`${env}/conda-meta`);
-  t.is(suggestion({ begunMs: 0 }), `plumpos batch: to save round trips, run: plumpos mounts --installed '${env}'`);
+  t.is(suggestion({ begunMs: 0 }), `to save round trips, run: plumpos mounts --installed '${env}'`);
   t.is(suggestion({ jobsMs: 3_600_000 }), undefined, 'the jobs are long');
   t.is(suggestion({}, { opens: 100 }), undefined, 'they open few files');
   t.is(suggestion({ home: env }), undefined);
@@ -46,4 +47,13 @@ test('a declaration is suggested where it pays, and never for a directory with r
   writeFileSync(`${env}/lib/result`, '');
   t.is(suggestion({ begunMs: 0 }), undefined);
   t.not(suggestion(), undefined);
+});
+
+test('groups are suggested only if the agent was busy while CPUs were idle, and fill whole rounds', (t) => {
+  const starts = { jobs: 5200, slots: 130, groupSize: 1 };
+  const times = { elapsedMs: 80_000, jobsMs: 5_200_000, agentBusyMs: 60_000 };
+  t.regex(groupLines(starts, times).join(), /65 jobs a second, which kept 50 % .* add -n 14 /);
+  t.regex(groupLines({ ...starts, groupSize: 2 }, times).join(), /add -n 28 /);
+  t.deepEqual(groupLines(starts, { ...times, agentBusyMs: 8000 }), []);
+  t.deepEqual(groupLines(starts, { ...times, jobsMs: 10_000_000 }), []);
 });
