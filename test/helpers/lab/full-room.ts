@@ -1,7 +1,7 @@
 // A native lab whose nodes announce more CPUs than they have, for jobs that only sleep.
 import type { LabUnderTest } from './lab.ts';
 
-export const CPUS_PER_NODE = 16;
+const CPUS_PER_NODE = 16;
 
 /** Returns the number of slots, including those of the head. */
 export async function upFullRoom(lab: LabUnderTest, nodes: number): Promise<number> {
