@@ -92,6 +92,7 @@ export const OWNERS: Readonly<Record<string, readonly [string] | readonly [strin
   'node-runtime/network/rpc/': ['aborts', 'precopy'],
   'node-runtime/package-hook': ['package'],
   'node-runtime/policy/balance/': ['settings', 'spread'],
+  'node-runtime/policy/balance/core/reservations': ['full-room'],
   'node-runtime/policy/balance/core/load/cpu-tiers': ['threads'],
   'node-runtime/policy/capture/': ['capture-ties', 'auto'],
   'node-runtime/policy/capture/core/copied-files': ['zdtm-files', 'everyday'],

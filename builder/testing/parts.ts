@@ -57,6 +57,11 @@ export const NATIVE_PARTS: readonly Part[] = [
   part('steering', 'cluster', 'sweeps and Slurm jobs are shown, paused and requeued; a job has its own FUSE mount'),
   part('confine', 'cluster', 'confined jobs get their list and nothing else, and each refusal is named'),
   part('confine-hosts', 'cluster', "root of a node cannot reach a confined user's other files"),
+  part(
+    'full-room',
+    'cluster',
+    'hosts with 16 CPUs, groups of inputs, and the starts of an array on a disk (needs root)',
+  ),
   part('restarts', 'cluster', 'commands return when their effect holds, with delayed calls and restarted agents'),
   part('native', 'cluster', 'the native lab: isolation, migration, faults, cleanup (needs root)'),
   part('spread', 'cluster', 'prove, unequal members, a node that joins'),

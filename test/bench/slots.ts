@@ -88,7 +88,17 @@ async function measureSweeps(): Promise<void> {
     if (suggested !== undefined)
       console.log(`| The same with ${suggested}, as suggested | ${await shares(batch(group))} | | |`);
   }
-  console.log();
+  const used = [];
+  while (used.length < 8) used.push(await slotsAfterShortSweep());
+  console.log(`\nSlots in use in eight sweeps, each after a short one: ${used.join(', ')}\n`);
+}
+
+/** Counts the jobs that start before the first one ends. */
+async function slotsAfterShortSweep(): Promise<number> {
+  const short = `yes 0.3 | head -n ${2 * slots} | plumpos batch sleep`;
+  const output = await sh(`cd work; ${short}; seq ${slots} | plumpos batch -N 0 'date +%s%3N; sleep 4'`);
+  const starts = output.split('\n').map(Number);
+  return starts.filter((start) => start < Math.min(...starts) + 4000).length;
 }
 
 async function measureFiles(): Promise<void> {

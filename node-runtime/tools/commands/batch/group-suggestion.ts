@@ -8,7 +8,8 @@ export interface StartFacts {
 }
 
 const MIN_BUSY_SHARE = 1 / 3;
-const MAX_SLOT_USE = 0.9;
+/** Below this rate, other work has kept the agent busy. */
+const MIN_JOBS_PER_SECOND = 20;
 /** A group lasts this many times as long as home needs to fill all slots. */
 const FILL_TIMES = 8;
 
@@ -17,13 +18,13 @@ export function groupLines(
   { elapsedMs, jobsMs, agentBusyMs }: Readonly<Record<'elapsedMs' | 'jobsMs' | 'agentBusyMs', number>>,
 ): string[] {
   const slotUse = jobsMs / slots / elapsedMs;
-  if (agentBusyMs < MIN_BUSY_SHARE * elapsedMs || slotUse > MAX_SLOT_USE || jobs < 2 * slots) return [];
+  const rate = Math.round((1000 * jobs) / elapsedMs);
+  if (agentBusyMs < MIN_BUSY_SHARE * elapsedMs || rate < MIN_JOBS_PER_SECOND || jobs < 2 * slots) return [];
   // Whole rounds of equal groups leave no slot idle at the end.
   const rounds = Math.max(1, Math.round((jobs / slots) * (slotUse / FILL_TIMES)));
   const size = groupSize * Math.ceil(jobs / slots / rounds);
-  const rate = Math.round((1000 * jobs) / elapsedMs);
   return [
-    `this PC was the limit: it started ${rate} jobs a second, which kept ${Math.round(100 * slotUse)} % of the CPUs busy`,
+    `this PC was the limit: it started ${rate} jobs a second, which took ${Math.round((100 * agentBusyMs) / elapsedMs)} % of its agent's time`,
     `to give each job several inputs, add -n ${size} (see "Group short jobs" in docs/guide/sweeps.md)`,
   ];
 }
