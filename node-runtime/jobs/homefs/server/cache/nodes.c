@@ -30,7 +30,8 @@ void nodes_start(int caches)
 	getrlimit(RLIMIT_NOFILE, &limit);
 	max_descriptors = limit.rlim_cur < 65536 ? (unsigned)limit.rlim_cur : 65536;
 	closable[0].max = max_descriptors / 64;
-	closable[1].max = max_descriptors / 8;
+	/* A Python job with scikit-learn and matplotlib uses 4,400 files in turn. One too many recalls most of them. */
+	closable[1].max = max_descriptors / 8 * 3;
 	host_caches = caches;
 }
 
