@@ -64,6 +64,10 @@ fetch_with_apt() (
 ) >/dev/null 2>&1
 
 fetch_with_node() {
+  # An old Node.js knows only its own certificate authorities.
+  for bundle in /etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/ca-bundle.pem; do
+    [ ! -r "$bundle" ] || export NODE_EXTRA_CA_CERTS="${NODE_EXTRA_CA_CERTS:-$bundle}"
+  done
   "$modules/@esbuild/linux-x64/bin/esbuild" "$here/builder/fetch-libatomic.ts" --bundle --platform=node --target=node18 \
     --define:import.meta.dirname=__dirname --define:import.meta.url=__filename --log-level=error \
     --outfile="$work/fetch.cjs" &&

@@ -31,7 +31,7 @@ function readJson(file: string): Record<string, unknown> | undefined {
 async function fetchLibrary(): Promise<void> {
   const suite = option('suite') ?? String(readJson(path.join(checkout, 'rootfs/packages.json'))?.['suite']);
   const sources = debianSources({ suite, mirror: option('mirror'), keyring: option('keyring') });
-  await (await DirectArchive.open(sources)).unpack(['libatomic1'], directory);
+  await (await DirectArchive.open(sources, { notice: console.error })).unpack(['libatomic1'], directory);
 }
 
 fetchLibrary().catch((error: unknown) => {

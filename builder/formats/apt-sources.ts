@@ -9,6 +9,8 @@ export interface AptSource {
   readonly fields: Readonly<Record<string, string>>;
   /** Whether the archive may lack these suites. */
   readonly optional?: boolean;
+  /** A notice for each time that its package lists are fetched. */
+  readonly remark?: string;
 }
 
 /** Parses the one-line format. Everything except `deb` lines is skipped. */

@@ -11,6 +11,7 @@ import { AptRoot } from './apt/apt-root.ts';
 import { debianSources } from './apt/debian-sources.ts';
 import { run, toolEnvironment } from './exec.ts';
 import { type Tools, toolTree } from './tool-tree.ts';
+import { pinnedSources } from './apt/retired-suites.ts';
 
 /** Debian 13 has no i386 kernel, and its i386 libraries need SSE2. The 32-bit image therefore stands on Debian 12. */
 export const CROSS_SUITE = 'bookworm';
@@ -62,7 +63,9 @@ export async function openCrossTools(options: CrossOptions): Promise<CrossTools>
     throw new PlumpError('PLUMP_CONFIG', `makefiles cannot work in the cache ${cache}, because of its name`, {
       hint: 'set PLUMPOS_CACHE to a directory whose path has only letters, digits and the characters . _ - + @',
     });
-  const sources = debianSources({ suite: CROSS_SUITE, mirror: options.mirror, keyring: options.keyring });
+  const sources = pinnedSources(
+    debianSources({ suite: CROSS_SUITE, mirror: options.mirror, keyring: options.keyring }),
+  );
   const apt = await AptRoot.open({ ...options, sources });
   const tree = await toolTree(cache, apt, 'cross', signal);
   const i386 = await AptRoot.open({ ...options, sources, foreign: 'i386' });

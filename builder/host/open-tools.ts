@@ -7,6 +7,7 @@ import { AptRoot } from './apt/apt-root.ts';
 import { environmentSources } from './apt/debian-sources.ts';
 import { pinnedSuite, type ToolSet } from './tool-sets.ts';
 import { type Tools, toolTree } from './tool-tree.ts';
+import { pinnedSources } from './apt/retired-suites.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
 
@@ -25,7 +26,7 @@ export async function openApt({ env, signal, notice }: OpenToolsOptions, suite?:
     suite === undefined ? env : { ...env, PLUMPOS_SUITE: suite },
     readImagePackages(path.join(root, 'rootfs')).suite,
   );
-  return await AptRoot.open({ cache, sources, signal, notice });
+  return await AptRoot.open({ cache, sources: suite === undefined ? sources : pinnedSources(sources), signal, notice });
 }
 
 /** Returns the tools of a set, and unpacks them into the default cache on first use. */

@@ -17,6 +17,9 @@ export interface Step extends Ordered<Step> {
   run(report: StepReport): Promise<string | undefined>;
 }
 
+/** @param warning the text alone, if the line is a warning */
+type Log = (line: string, warning?: string) => void;
+
 /** An animated list for terminals, plain lines for other outputs, or one JSON object per line for programs. */
 export type ProgressStyle = 'moving' | 'plain' | 'json';
 
@@ -28,7 +31,7 @@ export async function runSteps(
   steps: readonly Step[],
   style: ProgressStyle,
   io: Io,
-  log: (line: string) => void,
+  log: Log,
   stop: () => void,
 ): Promise<void> {
   const runs = orderSteps(steps, stop);
@@ -37,11 +40,14 @@ export async function runSteps(
   await runs.finished();
 }
 
-/** Sends a step's message to both the log and the display. */
 type Emit = (event: 'step' | 'notice' | 'warning', text: string) => void;
 
 /** Runs a step and reports its outcome and duration. */
-async function runStep(step: Step, io: Io, emit: Emit): Promise<string> {
+async function runStep(step: Step, io: Io, log: Log, show: Emit): Promise<string> {
+  const emit: Emit = (event, text) => {
+    log(`${event} ${step.title}: ${text}`, event === 'warning' ? text : undefined);
+    show(event, text);
+  };
   const startMs = performance.now();
   const why = await step.run({ notice: (text) => emit('notice', text), warn: (text) => emit('warning', text) });
   io.signal.throwIfAborted();
@@ -49,20 +55,14 @@ async function runStep(step: Step, io: Io, emit: Emit): Promise<string> {
   return why ?? 'cached';
 }
 
-async function runPlain(step: Step, style: ProgressStyle, io: Io, log: (line: string) => void): Promise<void> {
-  await runStep(step, io, (event, text) => {
-    log(`${event} ${step.title}: ${text}`);
+async function runPlain(step: Step, style: ProgressStyle, io: Io, log: Log): Promise<void> {
+  await runStep(step, io, log, (event, text) => {
     if (style === 'json') io.out(`${JSON.stringify({ event, step: step.title, text })}\n`);
     else io.err(event === 'step' ? `- ${step.title} (${text})` : `  ${event === 'warning' ? 'warning: ' : ''}${text}`);
   });
 }
 
-async function runAnimated(
-  steps: readonly Step[],
-  runs: StepRuns<Step>,
-  io: Io,
-  log: (line: string) => void,
-): Promise<void> {
+async function runAnimated(steps: readonly Step[], runs: StepRuns<Step>, io: Io, log: Log): Promise<void> {
   const warnings: string[] = [];
   const tasks = steps.map(
     (step): ListrTask => ({
@@ -70,8 +70,7 @@ async function runAnimated(
       task: async (_, task) => {
         const work = async () => {
           task.title = step.title;
-          const why = await runStep(step, io, (event, text) => {
-            log(`${event} ${step.title}: ${text}`);
+          const why = await runStep(step, io, log, (event, text) => {
             if (event === 'notice') task.output = text;
             if (event === 'warning') warnings.push(text);
           });

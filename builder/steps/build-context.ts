@@ -40,6 +40,8 @@ export interface BuildContext {
   readonly signal: AbortSignal;
   /** The configuration of wpa_supplicant for `--wifi`. It has the passphrase, so it is only ever stored sealed. */
   readonly wifiConfig?: string | undefined;
+  /** What the steps have warned of so far. */
+  readonly warnings?: readonly string[];
   apt?: AptRoot;
   tools?: Tools;
   signed?: Tools;

@@ -74,7 +74,8 @@ async function openLists(context: BuildContext, report: StepReport): Promise<str
   const { mirror, keyring, 'no-cache': fresh } = plan.options;
   const sources = debianSources({ suite: plan.suite, mirror, keyring });
   const startMs = Date.now();
-  context.apt = await AptRoot.open({ cache, sources, signal, fresh, notice: (text) => report.notice(text) });
+  const notice = (text: string) => report.notice(text);
+  context.apt = await AptRoot.open({ cache, sources, signal, fresh, notice, wantsAllSuites: true });
   return (await context.apt.fetchedAtMs) >= startMs ? 'refreshed' : undefined;
 }
 

@@ -35,9 +35,14 @@ export async function runBuild({ plan, stepsOf, wifiConfig, logFile }: BuildRequ
   const attempt = async () => {
     const failure = new AbortController();
     const signal = AbortSignal.any([io.signal, failure.signal]);
-    const context: BuildContext = { plan, cacheFolder: cacheDir, cache, work, signal, wifiConfig };
+    const warnings: string[] = [];
+    const context: BuildContext = { plan, cacheFolder: cacheDir, cache, work, signal, wifiConfig, warnings };
+    const record = (line: string, warning?: string) => {
+      log.write(line);
+      if (warning !== undefined) warnings.push(warning);
+    };
     const stop = () => failure.abort();
-    await runSteps(stepsOf(context), styleOf(plan, io), io, (line) => log.write(line), stop);
+    await runSteps(stepsOf(context), styleOf(plan, io), io, record, stop);
     return context;
   };
   try {

@@ -32,7 +32,7 @@ export async function writeAptConfiguration(directory: string, foreign?: string)
     'APT::Install-Suggests "false";',
     'Acquire::ForceHash "sha256";',
     'Acquire::Languages "none";',
-    'Acquire::Retries "3";',
+    'Acquire::Progress::Ignore::ShowErrorText "true";',
     'Debug::NoLocking "true";',
   ];
   // Another process may be reading the file.

@@ -8,6 +8,10 @@ const MISSING_KEY = /NO_PUBKEY|Missing key|no keyring is specified/;
 const FORGED = /BADSIG|has been manipulated|Hash Sum mismatch|has unexpected size/;
 const NO_SUITE = ' a Release file';
 const NOT_FOUND = /^ +(404 |File not found)/m;
+/** apt prints the address of a failed file, and then the server's answer. */
+const BUSY = /^(?:Err|Ign):\d+ \S+.*\n +((?:429|503) [^[\n]*)/m;
+const NO_ANSWER =
+  /^ +(?:(?:429|5\d\d) |.*(?:timed out|Connection failed|(?:Could not|Unable to) connect|Error reading from server))/m;
 
 interface Output {
   readonly stdout: string;
@@ -31,6 +35,16 @@ export function aptError(command: string, cause: unknown): PlumpError {
   return new PlumpError('PLUMP_FETCH', message, { hint: hintFor(outputOf(cause)), cause });
 }
 
+/** Returns the answer of a server that has told apt to wait, and the URL of one file that apt has failed to fetch. */
+export function busyAnswer(error: unknown): { readonly answer: string; readonly url: string } | undefined {
+  const { stdout, stderr } = outputOf(error);
+  const [, url, failed] = /^E: Failed to fetch (\S+) +((?:429|503) [^[\n]*)/m.exec(stderr) ?? [];
+  const answer = failed ?? BUSY.exec(stdout)?.[1];
+  if (answer === undefined || FORGED.test(stderr)) return undefined;
+  const [, archive, suite] = /^Err:\d+ (\S+) (\S+) /m.exec(stdout) ?? [];
+  return { answer: answer.trim().replace(/ +/g, ' '), url: url ?? `${archive}/dists/${suite}/InRelease` };
+}
+
 function hintFor({ stdout, stderr }: Output): string {
   if (MISSING_KEY.test(stderr) && stderr.includes('is not signed'))
     return "the archive is not signed with Debian's keys; if it has a key of its own, set PLUMPOS_KEYRING to a file with it";
@@ -51,7 +65,7 @@ export function aptErrorLines(error: unknown): string[] {
 
 /**
  * Returns the sources for which `apt-get update` has failed, if the update may go on without all of them, and otherwise
- * none. An optional source may be absent, but neither forged nor unreadable after it has worked.
+ * none. An optional source may be absent, but not forged, out of reach, or unreadable after it has worked.
  * @param lists the names of the cached package lists
  */
 export function failedOptionalSources(
@@ -59,7 +73,7 @@ export function failedOptionalSources(
   sources: readonly AptSource[],
   lists: readonly string[],
 ): AptSource[] {
-  if (FORGED.test(outputOf(error).stderr)) return [];
+  if (FORGED.test(outputOf(error).stderr) || NO_ANSWER.test(outputOf(error).stdout)) return [];
   const lines = sourceErrorLines(error);
   const isAbsent = (line: string, suite: string) =>
     line.includes(suite) && (line.includes(NO_SUITE) || !lists.some((name) => name.includes(`_${suite}_`)));

@@ -14,4 +14,6 @@ export interface AptRootOptions {
   notice(text: string): void;
   /** Refresh the package lists regardless of their age, and unpack cached packages again. */
   readonly fresh?: boolean;
+  /** Refresh the package lists if they lack an optional suite. */
+  readonly wantsAllSuites?: boolean;
 }

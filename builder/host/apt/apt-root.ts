@@ -14,15 +14,27 @@ import {
   type SourceFile,
 } from '../../formats/print-uris.ts';
 import { SOURCES_FILE, writeAptConfiguration } from './apt-configuration.ts';
-import { aptError, aptErrorLines, failedOptionalSources, missingPackageError, unusableSuites } from './apt-errors.ts';
+import {
+  aptError,
+  aptErrorLines,
+  busyAnswer,
+  failedOptionalSources,
+  missingPackageError,
+  unusableSuites,
+} from './apt-errors.ts';
 import type { AptRootOptions } from './apt-options.ts';
 import { run, toolEnvironment } from '../exec.ts';
 import { provideApt, updateFetchedApt } from './fetched-apt.ts';
 import { ReplacedPackageError } from './moving-archive.ts';
 import { slowSourceRemark, sourcesAt } from './snapshots.ts';
 import { verifyDownload } from './verify-download.ts';
+import { existsSync } from 'node:fs';
+import { BusyServerError, whileBusy } from './busy-server.ts';
+import { retryAfterAt } from './direct/download.ts';
 
 const MAX_LIST_AGE_MS = 24 * 3600 * 1000;
+/** This file exists while the package lists lack an optional suite. */
+const INCOMPLETE = 'incomplete';
 
 function requestFor({ name, architecture, version }: DebReference): string {
   return `${name}:${architecture === 'all' ? 'amd64' : architecture}=${version}`;
@@ -62,7 +74,9 @@ export class AptRoot {
       await mkdir(path.join(root.#directory, part), { recursive: true });
     await mkdir(root.#debs, { recursive: true });
     await provideApt(options);
-    await root.#refresh(root.fresh);
+    await root.#refresh(
+      root.fresh || (options.wantsAllSuites === true && existsSync(path.join(root.#directory, INCOMPLETE))),
+    );
     await updateFetchedApt(root, options);
     return root;
   }
@@ -163,15 +177,21 @@ export class AptRoot {
 
   async #download(missing: readonly DebReference[]): Promise<void> {
     const work = await mkdtemp(path.join(this.#debs, '.fetch-'));
-    try {
-      await this.#apt(['download', '-qq', ...missing.map(requestFor)], work);
-      const downloaded = new Set(await readdir(work));
-      for (const deb of missing) {
-        if (!downloaded.has(deb.file)) throw new PlumpError('PLUMP_FETCH', `apt-get did not download ${deb.file}`);
+    const left = new Set(missing);
+    const keepVerified = async () => {
+      for (const deb of left) {
+        if (!(await verifyDownload(path.join(work, deb.file), deb))) continue;
         // apt gives the file its upload date, which would make sweepCache evict it.
         await touch([path.join(work, deb.file)]);
         await rename(path.join(work, deb.file), this.#pathOf(deb));
+        left.delete(deb);
       }
+    };
+    try {
+      const attempt = () =>
+        this.#aptOnce(['download', '-qq', ...[...left].map(requestFor)], work).finally(keepVerified);
+      await whileBusy(attempt, this.#options, async () => missing.length - left.size);
+      for (const { file } of left) throw new PlumpError('PLUMP_FETCH', `apt-get did not download ${file}`);
     } finally {
       await rm(work, { recursive: true, force: true });
     }
@@ -179,7 +199,7 @@ export class AptRoot {
 
   /** Refreshes the package lists, to find out whether the archive has replaced one of the packages. */
   async #explainFailure(missing: readonly DebReference[], error: unknown): Promise<never> {
-    if (!(error instanceof PlumpError) || error.code !== 'PLUMP_FETCH') throw error;
+    if (!(error instanceof PlumpError) || error.code !== 'PLUMP_FETCH' || error instanceof BusyServerError) throw error;
     await this.#refresh(true);
     // apt fails if it no longer knows one of the versions.
     const listed = await this.#apt(['download', '--print-uris', '-qq', ...missing.map(requestFor)]).catch(() => '');
@@ -206,7 +226,11 @@ export class AptRoot {
     return found;
   }
 
-  async #apt(args: readonly string[], cwd = this.#directory): Promise<string> {
+  #apt(args: readonly string[], cwd = this.#directory): Promise<string> {
+    return whileBusy(() => this.#aptOnce(args, cwd), this.#options);
+  }
+
+  async #aptOnce(args: readonly string[], cwd: string): Promise<string> {
     try {
       const { signal } = this.#options;
       const env = { ...toolEnvironment(), ...proxies() };
@@ -214,6 +238,8 @@ export class AptRoot {
       return (await run('apt-get', ['-c', path.join(this.#directory, 'etc/apt.conf'), ...args], options)).stdout;
     } catch (cause) {
       if (cause instanceof PlumpError && cause.code !== 'PLUMP_TOOL') throw cause;
+      const busy = busyAnswer(cause);
+      if (busy !== undefined) throw new BusyServerError(busy.answer, await retryAfterAt(busy.url), cause);
       throw aptError(args[0] ?? '', cause);
     }
   }
@@ -226,6 +252,7 @@ export class AptRoot {
     const stampStats = await stat(stamp).catch(() => undefined);
     if (stampStats && !regardlessOfAge && Date.now() - stampStats.mtimeMs < MAX_LIST_AGE_MS) return;
     this.#options.notice(`fetching the Debian package lists${slowSourceRemark(this.#options.sources)}`);
+    for (const { remark } of this.#options.sources) if (remark !== undefined) this.#options.notice(remark);
     try {
       await this.#update(this.#options.sources);
     } catch (error) {
@@ -251,6 +278,8 @@ export class AptRoot {
       // After such an error, apt does not report a package list that is missing or forged.
       return await this.#update(sources.filter((source) => !failed.includes(source)));
     }
+    const marker = path.join(this.#directory, INCOMPLETE);
+    await (sources.length < this.#options.sources.length ? writeFile(marker, '') : rm(marker, { force: true }));
     await rename(next, path.join(this.#directory, SOURCES_FILE));
   }
 

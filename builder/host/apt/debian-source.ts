@@ -7,6 +7,7 @@ import { StepCache } from '../../cache/step-cache.ts';
 import { AptRoot } from './apt-root.ts';
 import { CROSS_SUITE, type CrossOptions, type CrossTools } from '../cross-tools.ts';
 import { debianSources } from './debian-sources.ts';
+import { pinnedSources } from './retired-suites.ts';
 
 /** A Debian source package in the cache. */
 export interface DebianSource {
@@ -29,7 +30,7 @@ export async function debianSource(
   name: string,
   suite: string = CROSS_SUITE,
 ): Promise<DebianSource> {
-  const sources = debianSources({ suite, mirror: options.mirror, keyring: options.keyring });
+  const sources = pinnedSources(debianSources({ suite, mirror: options.mirror, keyring: options.keyring }));
   const apt = await AptRoot.open({ ...options, sources, kind: 'deb-src' });
   const files = await apt.sourceFiles(name);
   const dsc = files.find(({ file }) => file.endsWith('.dsc'));

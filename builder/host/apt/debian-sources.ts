@@ -33,10 +33,9 @@ export function debianSources({ suite, mirror, keyring }: SourceOptions, root = 
     suites,
     components: ['main'],
     fields: {
-      'Signed-By': debianKeys(root),
       ...expiryFields(uri),
       ...fields,
-      ...(keyring !== undefined && { 'Signed-By': path.resolve(keyring) }),
+      'Signed-By': keyring === undefined ? debianKeys(root, undefined, fields['Signed-By']) : path.resolve(keyring),
     },
   });
   if (mirror !== undefined) {

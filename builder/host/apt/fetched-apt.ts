@@ -70,7 +70,7 @@ async function fetchFirstApt({ cache, sources, signal, notice }: AptRootOptions)
   notice(`fetching apt and dpkg${slowSourceRemark(sources)}`);
   // Only this rare case pays for loading the OpenPGP library.
   const { DirectArchive } = await import('./direct/direct-archive.ts');
-  const archive = await DirectArchive.open(sources, signal);
+  const archive = await DirectArchive.open(sources, { signal, notice, keptIn: path.join(cache, 'debs') });
   const tree = path.join(cache, 'trees/apt-first');
   await mkdir(path.dirname(tree), { recursive: true });
   const work = await mkdtemp(`${tree}.`);

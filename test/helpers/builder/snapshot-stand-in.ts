@@ -4,6 +4,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
 const SNAPSHOT_URL = /\/archive\/(debian|debian-security)\/(\d{8}T\d{6}Z)\/+(.*)$/;
+const CONTENTS = '/file/archive/';
 
 /** Returns a file of an archive, or undefined if it has none of that name. */
 export type ReadArchive = (archive: string, file: string) => Promise<Buffer | undefined> | Buffer | undefined;
@@ -13,6 +14,9 @@ export class SnapshotStandIn implements Disposable {
   readonly requests: string[] = [];
   /** Changes a file on its way to the client. */
   tamper: (file: string, content: Buffer) => Buffer = (_file, content) => content;
+  /** Returns a status, such as 429, with which the file is refused. */
+  refuse: (file: string) => number | undefined = () => undefined;
+  retryAfter = '1';
   readonly #server: Server;
 
   private constructor(read: ReadArchive) {
@@ -22,7 +26,16 @@ export class SnapshotStandIn implements Disposable {
       return content && this.tamper(file, content);
     };
     this.#server = createServer(({ url = '', headers }, response) => {
-      this.requests.push(url.startsWith('/') ? `http://${headers.host}${url}` : url);
+      // As the real service does, it limits the named files, and redirects to another path for their contents.
+      if (!url.includes(CONTENTS)) {
+        this.requests.push(url.startsWith('/') ? `http://${headers.host}${url}` : url);
+        const status = this.refuse(url) ?? 302;
+        const more =
+          status === 302 ? { location: url.replace('/archive/', CONTENTS) } : { 'retry-after': this.retryAfter };
+        return void response
+          .writeHead(url.includes('/archive/') ? status : 404, { 'content-length': 0, ...more })
+          .end();
+      }
       contentOf(url).then(
         (content) =>
           response

@@ -1,81 +1,9 @@
-// Tests both readers of a Debian archive, apt and the one that fetches apt, against a small signed archive.
-import { hash } from 'node:crypto';
-import {
-  existsSync,
-  globSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  utimesSync,
-  writeFileSync,
-} from 'node:fs';
-import os from 'node:os';
+import { globSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
-import { execa } from 'execa';
-import { createCleartextMessage, generateKey, sign } from 'openpgp';
-import { AptRoot } from '#builder/host/apt/apt-root.ts';
-import { debianSources } from '#builder/host/apt/debian-sources.ts';
-import { DirectArchive } from '#builder/host/apt/direct/direct-archive.ts';
 import { withCurrentPackages } from '#builder/host/apt/moving-archive.ts';
-import { SnapshotStandIn, withChangedByte } from '../../helpers/builder/snapshot-stand-in.ts';
-
-const DAY_MS = 86_400_000;
-const LIST = 'main/binary-amd64/Packages';
-const daysAgo = (days) => new Date(Date.now() - days * DAY_MS);
-const newKey = () => generateKey({ userIDs: [{ name: 'archive' }], date: daysAgo(100), format: 'object' });
-const key = await newKey();
-
-/** An archive whose one package, `tool`, has its version in the file /version. The machine has no apt sources. */
-async function openArchive(t) {
-  const directory = mkdtempSync(path.join(os.tmpdir(), 'plumpos-archive-'));
-  const files = new Map();
-  const standIn = await SnapshotStandIn.open((archive, file) => files.get(`${archive}/${file}`));
-  t.teardown(() => {
-    standIn[Symbol.dispose]();
-    delete process.env.http_proxy;
-    rmSync(directory, { recursive: true });
-  });
-  const keyring = path.join(directory, 'key.gpg');
-  writeFileSync(keyring, key.publicKey.write());
-
-  async function publish(
-    version,
-    { archive = 'debian', suite = 'trixie', age = 0, signer = key, codename = suite } = {},
-  ) {
-    const tree = path.join(directory, 'tree');
-    const control = `Package: tool\nVersion: ${version}\nArchitecture: amd64\nMaintainer: a <a@example.org>\nDescription: x\n`;
-    mkdirSync(`${tree}/DEBIAN`, { recursive: true });
-    writeFileSync(`${tree}/DEBIAN/control`, control);
-    writeFileSync(`${tree}/version`, version);
-    await execa('dpkg-deb', ['-Zxz', '--root-owner-group', '--build', tree, `${tree}.deb`]);
-    const deb = readFileSync(`${tree}.deb`);
-    const list = `${control}Filename: pool/tool_${version}.deb\nSize: ${deb.length}\nSHA256: ${hash('sha256', deb)}\n`;
-    const dates = `Date: ${daysAgo(age + 1).toUTCString()}\nValid-Until: ${daysAgo(age - 6).toUTCString()}`;
-    const text = `Codename: ${codename}\n${dates}\nArchitectures: amd64\nComponents: main\nSHA256:\n ${hash('sha256', list)} ${list.length} ${LIST}\n`;
-    const message = await createCleartextMessage({ text });
-    const signed = await sign({ message, signingKeys: signer.privateKey, date: daysAgo(age + 1) });
-    for (const name of files.keys()) if (name.startsWith(`${archive}/pool/`)) files.delete(name);
-    files.set(`${archive}/pool/tool_${version}.deb`, deb);
-    files.set(`${archive}/dists/${suite}/${LIST}`, Buffer.from(list));
-    files.set(`${archive}/dists/${suite}/InRelease`, Buffer.from(signed));
-  }
-
-  const notices = [];
-  const cache = path.join(directory, 'cache');
-  const unpacked = path.join(directory, 'unpacked');
-  const sourcesOf = (mirror) => debianSources({ suite: 'trixie', mirror, keyring }, directory);
-  const openApt = (mirror) => AptRoot.open({ cache, sources: sourcesOf(mirror), notice: (text) => notices.push(text) });
-  const fetchTool = async (apt) => (await apt.fetch(await apt.exact(['tool'])))[0];
-  const readers = {
-    apt: async (mirror) => execa('dpkg-deb', ['-x', await fetchTool(await openApt(mirror)), unpacked]),
-    'the first fetch': async (mirror) => (await DirectArchive.open(sourcesOf(mirror))).unpack(['tool'], unpacked),
-  };
-  const version = () => (existsSync(unpacked) ? readFileSync(`${unpacked}/version`, 'utf8') : undefined);
-  return { standIn, publish, openApt, fetchTool, readers, version, notices, cache };
-}
+import { withChangedByte } from '../../helpers/builder/snapshot-stand-in.ts';
+import { daysAgo, newKey, openArchive } from '../../helpers/builder/small-archive.ts';
 
 const CHANGES = [
   ['index', /InRelease$/, 'Architectures: amd6'],

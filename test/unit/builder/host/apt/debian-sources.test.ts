@@ -70,16 +70,14 @@ test("a machine that has only vendor archives uses Debian's snapshot service", (
   t.regex(chosen(t, { [VENDOR_FILE]: SIGNED_VENDOR, [MAIN_FILE]: ubuntu }) ?? '', /^http:\/\/snapshot\.debian\.org\//);
 });
 
-test("the repository's keys stand in for a keyring that is missing or too old", (t) => {
+test("the repository's keys count beside the machine's, but not beside those that the user names", (t) => {
   const keyring = 'usr/share/keyrings/debian-archive-keyring.gpg';
-  const keysWith = (userId: string | undefined) => {
-    const root = folderWith(t, userId === undefined ? [] : [keyring]);
-    if (userId !== undefined) writeFileSync(`${root}/${keyring}`, userId);
-    return debianSources({ suite: 'trixie' }, root)[0]?.fields['Signed-By'] ?? '';
-  };
-  t.regex(keysWith(undefined), /debian-archive-keys\.asc$|BEGIN PGP PUBLIC KEY BLOCK/);
-  t.is(keysWith('Signing Key (11/bullseye)'), keysWith(undefined));
-  t.true(keysWith('Signing Key (12/bookworm)').endsWith(keyring));
+  const [bare, root] = [folderWith(t, []), folderWith(t, [keyring])];
+  t.regex(debianSources({ suite: 'trixie' }, bare)[0]?.fields['Signed-By'] ?? '', /archive-keys\.asc$|BEGIN PGP/);
+  t.is(debianKeys(root, '/own.asc'), `${root}/${keyring},/own.asc`);
+  t.is(debianKeys(root, '/own.asc', `/${keyring}`), `/${keyring},/own.asc`);
+  t.is(debianKeys(root, '/own.asc', '/etc/our.gpg'), '/etc/our.gpg');
+  t.is(debianSources({ suite: 'trixie', keyring: '/our.gpg' }, root)[0]?.fields['Signed-By'], '/our.gpg');
 });
 
 test('keys are named by their path, as every apt accepts, unless apt would split that path', (t) => {
