@@ -3,16 +3,11 @@ import { copyFileSync, existsSync, globSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
 import { hashFile } from '#builder/cache/hash-files.ts';
-import { environmentSources } from '#builder/host/apt/debian-sources.ts';
-import { download } from '#builder/host/apt/direct/download.ts';
-import { sourcesAt } from '#builder/host/apt/snapshots.ts';
 import { BareRoot } from '../../helpers/builder/bare-root.ts';
-import { SnapshotStandIn, withChangedByte } from '../../helpers/builder/snapshot-stand-in.ts';
+import { standInForMirror, withChangedByte } from '../../helpers/builder/snapshot-stand-in.ts';
 import { Workplace } from '../../helpers/builder/workplace.ts';
 
-const sources = sourcesAt(environmentSources(process.env, 'trixie'), new Date());
-const uriOf = (archive: string) => sources.at(archive === 'debian' ? 0 : -1)?.uri.replace(/\/$/, '');
-const standIn = await SnapshotStandIn.open((archive, file) => download(`${uriOf(archive)}/${file}`));
+const standIn = await standInForMirror();
 const mirror = standIn.mirrorAt(new Date());
 const pc = new BareRoot();
 const build = () => pc.run(`./plumpos build --mirror ${mirror}`);

@@ -2,6 +2,9 @@
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { environmentSources } from '#builder/host/apt/debian-sources.ts';
+import { download } from '#builder/host/apt/direct/download.ts';
+import { sourcesAt } from '#builder/host/apt/snapshots.ts';
 
 const SNAPSHOT_URL = /\/archive\/(debian|debian-security)\/(\d{8}T\d{6}Z)\/+(.*)$/;
 const CONTENTS = '/file/archive/';
@@ -70,6 +73,13 @@ export class SnapshotStandIn implements Disposable {
     this.#server.close();
     this.#server.closeAllConnections();
   }
+}
+
+/** Opens a stand-in that has the files of this machine's Debian mirror. */
+export function standInForMirror(): Promise<SnapshotStandIn> {
+  const sources = sourcesAt(environmentSources(process.env, 'trixie'), new Date());
+  const uriOf = (archive: string) => sources.at(archive === 'debian' ? 0 : -1)?.uri.replace(/\/$/, '');
+  return SnapshotStandIn.open((archive, file) => download(`${uriOf(archive)}/${file}`));
 }
 
 /** Returns a copy with one changed byte after the first place that has this text. */
