@@ -1,4 +1,5 @@
 // The entry point of the workstation commands (build, boot, lab and so on).
+import { firstHelp } from '#runtime/common/cli/first-help.ts';
 import { runProgram } from '#runtime/common/cli/cli.ts';
 import { MEMBER_VERBS } from '#runtime/common/cli/other-verbs.ts';
 import { printed, processIo } from '#runtime/common/cli/process-io.ts';
@@ -12,6 +13,7 @@ const status = await runProgram(
   {
     verbs: builderVerbs,
     examples: ['plumpos build', 'plumpos boot --until joined', 'plumpos lab up 2 --head'],
+    firstHelp: firstHelp(true),
     version: VERSION,
     otherVerbs: MEMBER_VERBS,
   },

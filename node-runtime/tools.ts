@@ -8,10 +8,12 @@ import { VERSION } from './common/base/version.ts';
 import { runOtherProgram } from './tools/commands/other-programs.ts';
 import { toolVerbs } from './tools/commands/verbs.ts';
 import { OLD_NAMES } from './common/model/old-names.ts';
+import { firstHelp } from './common/cli/first-help.ts';
 
 const program = {
   verbs: toolVerbs,
   examples: ['plumpos nodes', 'plumpos status', 'sudo plumpos leave'],
+  firstHelp: firstHelp(false),
   version: VERSION,
   otherVerbs: WORKSTATION_VERBS,
   commands: ['plumpos', ...OLD_NAMES],

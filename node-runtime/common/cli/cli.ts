@@ -101,8 +101,8 @@ function showHelp(verb: Verb, name: string, inner: string | undefined, io: Io): 
 }
 
 function help(program: Program, name: string | undefined, io: Io): number {
-  const text =
-    name === undefined ? overviewHelp(program.verbs, program.examples) : verbHelp(findVerb(program.verbs, name));
+  const overview = () => (name === undefined && program.firstHelp) || overviewHelp(program.verbs, program.examples);
+  const text = name === undefined || name === '--all' ? overview() : verbHelp(findVerb(program.verbs, name));
   io.out(pasteable(text, io.env));
   return EXIT.done;
 }
@@ -112,7 +112,7 @@ function findVerb(verbs: readonly Verb[], name: string, parent?: string): Verb {
   if (verb) return verb;
   if (parent !== undefined)
     throw new PlumpError('PLUMP_USAGE', `unknown command '${parent} ${name}'`, { hint: `plumpos ${parent} --help` });
-  throw new PlumpError('PLUMP_USAGE', `unknown command '${name}'`, { hint: "'plumpos --help' lists the commands" });
+  throw new PlumpError('PLUMP_USAGE', `unknown command '${name}'`, { hint: "'plumpos help --all' lists the commands" });
 }
 
 function report(thrown: unknown, io: Io, debug: boolean): number {

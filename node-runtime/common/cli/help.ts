@@ -5,16 +5,23 @@ import type { Part, Verb } from './verb.ts';
 /** Returns the help of one command. For a subcommand, `name` includes the parent. */
 export function verbHelp(verb: Verb, name = verb.name): string {
   const lines = [`Usage: ${usageOf(verb, name)}`, '', verb.summary];
+  const { usualOptions = [], examples = [] } = verb;
+  const options = { ...verb.options, ...COMMON_OPTIONS };
+  const usual = Object.fromEntries(usualOptions.map((option) => [option, verb.options[option] as OptionSpec]));
+  const others = Object.fromEntries(Object.entries(options).filter(([option]) => !usualOptions.includes(option)));
+  const exampleLines = examples.length === 0 ? [] : ['', 'Examples:', ...examples.map((example) => `  ${example}`)];
+  const isLong = usualOptions.length > 0;
+  if (isLong) lines.push(...exampleLines, '', 'Usual options:', ...optionLines(usual));
   if (verb.details !== undefined) lines.push('', verb.details.trim());
   if (verb.verbs)
     lines.push('', ...verb.verbs.map((subcommand) => `  ${subcommand.name.padEnd(9)}  ${subcommand.summary}`));
-  lines.push('', 'Options:', ...optionLines({ ...verb.options, ...COMMON_OPTIONS }));
+  lines.push('', isLong ? 'Other options:' : 'Options:', ...optionLines(others));
   if (verb.aliases?.length) lines.push('', `Also called: ${otherNames(verb).join(', ')}`);
-  if (verb.examples?.length) lines.push('', 'Examples:', ...verb.examples.map((example) => `  ${example}`));
+  if (!isLong) lines.push(...exampleLines);
   return `${lines.join('\n')}\n`;
 }
 
-/** Returns the overview that `plumpos` prints without arguments: all commands by group, and examples. */
+/** Returns the overview of `plumpos help --all`: all commands by group, and examples. */
 export function overviewHelp(verbs: readonly Verb[], examples: readonly string[], part: Part = 'whole'): string {
   const groups = Map.groupBy(verbs, (verb) => verb.group);
   const lines = part === 'tail' ? [] : ['Usage: plumpos COMMAND [OPTIONS] …', ''];

@@ -52,6 +52,8 @@ export interface Verb<T extends OptionTable = OptionTable> {
   /** Translates legacy argument forms into options before parsing. */
   readonly rewrite?: (words: readonly string[]) => readonly string[];
   readonly examples?: readonly string[];
+  /** The help then starts with the examples and these options. */
+  readonly usualOptions?: readonly string[];
   readonly options: T;
   /** Subcommands, selected by the first argument. `run` is then called only if none is given. */
   readonly verbs?: readonly Verb[];
@@ -63,6 +65,8 @@ export interface Verb<T extends OptionTable = OptionTable> {
 export interface Program {
   readonly verbs: readonly Verb[];
   readonly examples: readonly string[];
+  /** Replaces the overview, except for `help --all`. */
+  readonly firstHelp?: string;
   readonly version: string;
   /** The commands of the checkout's other program, which the configuration file may also name. */
   readonly otherVerbs?: readonly string[];

@@ -105,7 +105,8 @@ test('a fresh clone installs its packages once and dispatches each command to th
   t.deepEqual(ran('help', 'lab'), ['builder/cli.ts help lab']);
   t.deepEqual(ran('help', 'nodes'), ['node-runtime/tools.ts help nodes']);
   const both = (what: string) => [`builder/cli.ts ${what} --head`, `node-runtime/tools.ts ${what} --tail`];
-  for (const args of [[], ['help'], ['--help'], ['-h']]) t.deepEqual(ran(...args), both('help'));
+  for (const args of [[], ['help'], ['--help'], ['-h']]) t.deepEqual(ran(...args), ['builder/cli.ts help']);
+  t.deepEqual(ran('help', '--all'), both('help'));
   t.deepEqual(ran('completion', 'bash'), both('completion'));
   t.deepEqual(ran('man'), both('man'));
   t.deepEqual(ran('man', '--help'), ['node-runtime/tools.ts man --help']);

@@ -22,7 +22,7 @@ export const checkpointVerb = defineVerb({
 before if that fails. They are removed when the program exits with status 0, and are kept in every other case. Each
 checkpoint is tested with a trial restore, if a member has room for it. With --stop the job ends at the checkpoint, and
 its 'plumpos run' exits with status 75; if the trial fails, the job continues instead. Files are not part of a
-checkpoint (docs/reference/limits.md).`,
+checkpoint (docs/reference/checkpoint-limits.md).`,
   examples: ['plumpos checkpoint 4711 --stop', 'plumpos checkpoint --list', 'plumpos checkpoint --remove 5f3a09c2'],
   options: {
     stop: { type: 'flag', noEnvironment: true, help: 'end the job at the checkpoint' },

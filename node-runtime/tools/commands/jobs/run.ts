@@ -39,6 +39,7 @@ NODE is a name, a number as showmap prints it, or an address. SIZE is like 512M 
     'plumpos run --on n1,n3 --mem 2G -- ./simulate --steps 1000',
     'pid=$(plumpos run --detach make -C /home/me/world); plumpos wait $pid',
   ],
+  usualOptions: ['on', 'cores', 'mem', 'detach', 'checkpoint'],
   options: RUN_OPTIONS,
   run: notAMember,
 });
