@@ -9,7 +9,7 @@ export const OWNERS: Readonly<Record<string, readonly [string] | readonly [strin
   'builder/commands/boot': ['console'],
   'builder/commands/lab': ['native', 'membership'],
   'builder/commands/package': ['addons'],
-  'builder/commands/release': ['release'],
+  'builder/commands/release': ['release', 'release-strict'],
   'builder/debian/': ['package'],
   'builder/fetch-libatomic': ['any-linux'],
   'builder/formats/': ['fuzz', 'build-output'],

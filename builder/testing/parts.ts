@@ -86,6 +86,7 @@ const SLOW_PARTS: readonly Part[] = [
   part('room', 'cluster', '50 native members run 2,000 jobs through faults (needs root)'),
   part('night', 'cluster', 'a sweep of 500 jobs outlives power cuts, a full disk and a broken PC (needs root)'),
   part('waits', 'cluster', 'detached work waits for members, space and its own directory; sweeps retry'),
+  part('upgrade-earlier', 'cluster', 'a head of the release 485b6750 is upgraded, and reboots its old node'),
   part('upgrade-last', 'cluster', 'a head of the last release is upgraded, and reboots its old node'),
   part('fuzz', 'fuzz', 'the fuzz tests with a fresh seed'),
   part('serve-network', 'integration', 'serve beside firewalls, routers and other DHCP clients'),
@@ -93,6 +94,7 @@ const SLOW_PARTS: readonly Part[] = [
   part('build-input', 'build', 'bad kernels, full disks, no network, Ctrl-C'),
   part('build-output', 'build', 'a custom image, its records, reproducible bytes'),
   part('install', 'build', 'a copy that npm installed builds an ISO'),
+  part('release-strict', 'build', 'a release from an archive that lacks a part'),
 ];
 
 const needing = (needs: string, ...parts: Part[]): Part[] => parts.map((each) => ({ ...each, needs }));

@@ -1,55 +1,19 @@
-// A head and a node run the release 485b6750. The head is upgraded, keeps its user's work, and reboots the node.
-import path from 'node:path';
-import test from 'ava';
-import { finalFolder } from '../../helpers/builder/boots.ts';
-import { LabUnderTest, nativeOr } from '../../helpers/lab/lab.ts';
-import { userShell } from '../../helpers/lab/user-shell.ts';
-import { releasedBuild } from '../../helpers/tools/released-head.ts';
+// A room of the release 4feaeb96 is upgraded.
+import { testRoomUpgradeFrom } from '../../helpers/tools/upgraded-room.ts';
 
-const lab = new LabUnderTest();
-const sh = userShell(lab, 'work');
-const root = (script) => lab.on('head', 'sh', '-ec', script);
-
-const WORK = `set -e
-plumpos sweeps wait $(plumpos batch --detach -k --only n1 echo seed ::: 1 2)
-sbatch -QW -J solver -w n1 --wrap 'exit 3' || :
-plumpos batch --results results echo seed ::: 2
-plumpos mounts --add /srv
-mkdir -p ~/.config/plumpos; echo /srv >~/.config/plumpos/safe-directories`;
-/** Each command reads something that the release has stored, and must print the pattern. */
-const READERS = [
-  ['plumpos sweeps output 1', /^seed 1\nseed 2$/],
-  ['cat results/1/2/stdout', /^seed 2$/],
-  ['sacct -nXP -o jobid,jobname,state,exitcode,nodelist,start,end', /^2\|solver\|FAILED\|3:0\|n1\|/],
-  ['plumpos history ended --csv | head -n 5', /echo seed 2/],
-  ['plumpos mounts --json', /\/srv/],
-  ['cd /srv; plumpos batch --dry-run echo {2} ::: a,b', /^echo b$/],
-];
-const OF_ROOT = 'plumpos key show; grep -o 10.77.0.1 /var/lib/plumpos/peers.json | sort -u';
-const readAll = () => Promise.all([...READERS.map(([command]) => sh(command)), root(OF_ROOT)]);
-
-test.after.always(() => lab[Symbol.asyncDispose]());
-
-test('an upgraded head has what the release has stored, and reboots a node of that release', async (t) => {
-  const iso = path.join(await releasedBuild('485b6750'), 'plumpos.iso');
-  await lab.ok('up', '1', '--head', '--iso', iso, ...nativeOr('--memory', 'head=1536'));
-  await root(`plumpos join --peer 10.77.0.1
-    echo '{"batch": {"colsep": ","}}' >/srv/plumpos.config.json; chown bob /srv/plumpos.config.json`);
-  await sh(WORK);
-  await sh.until('plumpos history ended --csv | wc -l; plumpos ps --json', '5\n[]');
-  const stored = await readAll();
-  for (const [index, [command, pattern]] of READERS.entries()) t.regex(stored[index], pattern, command);
-
-  await lab.ok('copy', path.join(finalFolder, 'head.tar.zst'), 'head:/root/head.tar.zst');
-  await root('mkdir /root/new; cd /root/new; tar -xf ../head.tar.zst; plumpos/bin/plumpos join');
-  await lab.settle('head', ['head alive', 'n1 incompatible']);
-  t.deepEqual(await readAll(), stored);
-  t.is(await sh("sbatch --parsable -W -d afternotok:2 --wrap 'srun true'"), '3');
-
-  t.is(await root('plumpos reboot --all'), 'n1: reboots');
-  // A machine of the lab stays off after a reboot.
-  await lab.until(
-    () => lab.list(),
-    (machines) => machines.some(({ name, state }) => name === 'n1' && state === 'off'),
-  );
+testRoomUpgradeFrom('4feaeb96', {
+  work: `mkdir ~/conda; plumpos mounts --installed ~/conda
+sbatch -QW -J stepped --wrap 'srun true'
+! plumpos sweeps wait $(plumpos batch --detach cat ::: late)
+sbatch -Q --begin now+1day -J later --wrap true`,
+  readers: [
+    ['plumpos mounts', /conda +installed/],
+    ['sacct -nP -o jobid,state -j 3', /^3\.0\|COMPLETED$/m],
+    ['squeue -h -o "%j %T"', /^later PENDING$/],
+  ],
+  afterwards: [
+    ['plumpos sweeps show 4', /^failed: 1 of 1 done, 1 failed/m],
+    ['echo found >late; plumpos sweeps retry 4; plumpos sweeps wait 4; plumpos sweeps output 4', /found/],
+  ],
+  nextNumber: 6,
 });
