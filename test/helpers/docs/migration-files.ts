@@ -1,4 +1,4 @@
-// The row type of docs/reference/limits.md, its rows about files, and test titles that several rows share.
+// The row type of docs/reference/what-can-migrate.md, its rows about files, and test titles that several rows share.
 import type { ObstacleKind } from '#runtime/common/model/obstacles/obstacle.ts';
 
 /** A kind of program or resource, and whether it can migrate. */
@@ -21,14 +21,14 @@ export const KINDS = 'memory, semaphores, queues, files, locks, sockets, timers 
 export const FILES: readonly MigrationRow[] = [
   {
     what: 'files that are read, written, appended to, mapped or renamed',
-    how: "every host uses home's files; see the [caveats](#files)",
+    how: "every host uses home's files; see the [caveats](limits.md#files)",
     openMosix: 'yes: through home, or oMFS with DFSA',
     test: KINDS,
   },
   {
     what: 'a directory that is being read',
     obstacle: 'directory-walk',
-    how: 'see [Files](#files)',
+    how: 'see [Files](limits.md#files)',
     openMosix: '',
     test: 'a job does not migrate in the middle of a directory walk, and does afterwards',
   },

@@ -1,4 +1,4 @@
-// The rows of the tables in docs/reference/limits.md: what can migrate, what cannot, and the test that proves each
+// The rows of the tables in docs/reference/what-can-migrate.md: what can migrate, what cannot, and the test that proves each
 // claim.
 import { FILES, KINDS, type MigrationRow, PINNED, REASON_TEST } from './migration-files.ts';
 

@@ -1,4 +1,4 @@
-// Renders migration-rows.ts and the kinds of obstacle as the tables in docs/reference/limits.md and
+// Renders migration-rows.ts and the kinds of obstacle as the tables in docs/reference/what-can-migrate.md and
 // docs/reference/openmosix.md.
 import { JOB_KINDS } from '#runtime/common/model/obstacles/job-kinds.ts';
 import type { KindRow } from '#runtime/common/model/obstacles/kind.ts';

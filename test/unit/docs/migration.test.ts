@@ -6,7 +6,7 @@ import { limitsTables, openMosixTable } from '../../helpers/docs/migration-table
 import { testFinder } from '../../helpers/docs/test-titles.ts';
 
 const GENERATED = /(?<=<!-- generated from test\/helpers\/docs\/migration-rows\.ts -->\n)[^]*?(?=<!-- end -->)/;
-const TABLES = { 'docs/reference/limits.md': limitsTables, 'docs/reference/openmosix.md': openMosixTable };
+const TABLES = { 'docs/reference/what-can-migrate.md': limitsTables, 'docs/reference/openmosix.md': openMosixTable };
 
 for (const [page, render] of Object.entries(TABLES)) {
   test(`${page} matches the rows that its tables are generated from`, (t) => {
