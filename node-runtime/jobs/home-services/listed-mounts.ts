@@ -10,7 +10,7 @@ import { loadState } from '../../system/linux/files/state-file.ts';
 import { decodeDirectories, MAX_LISTED, type MountsChange } from '../../common/model/job/listed-mounts.ts';
 
 const VERSION = 1;
-/** The format of mounts.json and installed.json. */
+/** The format of mounts.json and software.json. */
 const decodeFile = object({
   version: integer(VERSION, VERSION),
   users: list(object({ uid: integer(), directories: decodeDirectories })),
@@ -21,7 +21,7 @@ export class ListedMounts {
   readonly #file: string;
   #users: ReadonlyMap<number, readonly string[]>;
 
-  constructor(stateDirectory: string, log: Pick<Log, 'warn'>, name: 'mounts.json' | 'installed.json' = 'mounts.json') {
+  constructor(stateDirectory: string, log: Pick<Log, 'warn'>, name = 'mounts.json') {
     this.#file = path.join(stateDirectory, name);
     const users = loadState(this.#file, decodeFile, log)?.users ?? [];
     this.#users = new Map(users.map(({ uid, directories }) => [uid, directories]));

@@ -10,12 +10,15 @@ import { closeHpcMount } from '../../system/linux/files/hpc-mount.ts';
 import { closeMfsMount } from '../../system/linux/files/mfs-mount.ts';
 import { removeNamespace } from '../../system/linux/net/netns.ts';
 import { writeDurably } from '../../system/linux/files/durable.ts';
+import { migrateSoftwareFile } from '../../system/linux/files/software-file.ts';
 import {
+  existingLinks,
   type HeadLink,
   headLinks,
   LOCAL,
   makeLinks,
   missingDirectories,
+  PROFILE,
   removeEmptyDirectories,
   removeLinks,
   slurmProfileLinks,
@@ -40,7 +43,6 @@ const LINK_TARGETS = {
   completion: path.join(HEAD_TREE, COMPLETION),
   manPage: path.join(HEAD_TREE, MAN_PAGE),
 };
-const PROFILE = '/etc/profile.d/plumpos.sh';
 const RECORD = path.join(PATHS.headState, 'installed.json');
 const SECRET = path.join(PATHS.headState, 'secret');
 const NAMESPACE = '/run/netns/plumpos';
@@ -165,6 +167,8 @@ export async function prepareHead(
   units: { readonly keepsEdits: boolean },
   say: (line: string) => void,
 ): Promise<void> {
+  // The release 7.0.0-beta.2 can have overwritten the record.
+  addToRecord({ links: existingLinks(names, HEAD_TREE), folders: [] });
   const links = [
     ...(isPackaged() ? linksBesidePackage(names) : linksOfTree(names, say)),
     ...slurmProfileLinks(HEAD_TREE),
@@ -283,6 +287,7 @@ function addToRecord(added: InstallRecord): void {
 }
 
 function writeRecord(record: InstallRecord): void {
+  migrateSoftwareFile(PATHS.headState);
   writeDurably(RECORD, `${JSON.stringify(record)}\n`, 0o600);
 }
 

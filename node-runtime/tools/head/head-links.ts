@@ -14,6 +14,8 @@ export interface HeadLink {
 export const LOCAL = '/usr/local';
 const COMPLETIONS = 'share/bash-completion/completions';
 const MAN_PAGE = 'share/man/man1/plumpos.1';
+export const PROFILE = '/etc/profile.d/plumpos.sh';
+const SLURM_LINK = '/etc/profile.d/plumpos-slurm.sh';
 
 /** The files of the tree that links point to. */
 export interface LinkTargets {
@@ -50,8 +52,14 @@ export function headLinks(
 
 /** Returns the link that lets a login shell in a Slurm job find Slurm's commands, if it is missing and possible. */
 export function slurmProfileLinks(tree: string): HeadLink[] {
-  const link = { at: '/etc/profile.d/plumpos-slurm.sh', to: path.join(tree, SLURM_PROFILE) };
+  const link = { at: SLURM_LINK, to: path.join(tree, SLURM_PROFILE) };
   return existsSync(link.to) && !entryExists(link.at) && !isReadOnly('/etc') ? [link] : [];
+}
+
+/** Returns the links that an earlier join has created for these command names. */
+export function existingLinks(names: readonly string[], tree: string): string[] {
+  const local = [MAN_PAGE, ...names.flatMap((name) => [`bin/${name}`, `${COMPLETIONS}/${name}`])];
+  return [PROFILE, SLURM_LINK, ...local.map((file) => path.join(LOCAL, file))].filter((at) => pointsInto(at, tree));
 }
 
 /** Returns the missing parent directories of these files, outermost first. */

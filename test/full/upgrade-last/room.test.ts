@@ -2,12 +2,12 @@
 import { testRoomUpgradeFrom } from '../../helpers/tools/upgraded-room.ts';
 
 testRoomUpgradeFrom('4feaeb96', {
-  work: `mkdir ~/conda; plumpos mounts --installed ~/conda
+  work: `mkdir ~/condá; plumpos mounts --installed ~/condá
 sbatch -QW -J stepped --wrap 'srun true'
 ! plumpos sweeps wait $(plumpos batch --detach cat ::: late)
 sbatch -Q --begin now+1day -J later --wrap true`,
   readers: [
-    ['plumpos mounts', /conda +installed/],
+    ['plumpos mounts', /condá +installed/],
     ['sacct -nP -o jobid,state -j 3', /^3\.0\|COMPLETED$/m],
     ['squeue -h -o "%j %T"', /^later PENDING$/],
   ],

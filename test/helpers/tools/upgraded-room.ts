@@ -67,5 +67,7 @@ export function testRoomUpgradeFrom(commit: string, more: More): void {
       () => lab.list(),
       (machines) => machines.some(({ name, state }) => name === 'n1' && state === 'off'),
     );
+    await sh('scancel --me');
+    t.is(await root('plumpos leave >/dev/null 2>&1; find /usr/local /etc/profile.d -lname "*plumpos*"'), '');
   });
 }
