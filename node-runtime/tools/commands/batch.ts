@@ -24,7 +24,7 @@ when it ends. The exit status is 3 if some jobs failed and 1 if all did. docs/re
     "plumpos batch --detach --on-end 'touch done' ./sim ::: $(seq 5000)",
     'plumpos batch --pipe --block 10M -k gzip <big.log >big.log.gz',
   ],
-  usualOptions: ['dry-run', 'joblog', 'resume-failed', 'retries', 'detach', 'cores', 'mem', 'jobs'],
+  usualOptions: ['dry-run', 'joblog', 'resume', 'retries', 'detach', 'cores', 'mem', 'jobs'],
   options: BATCH_OPTIONS,
   rewrite: toLongOptions,
   run: async ({ values, positionals, io }) => {

@@ -54,6 +54,7 @@ export const BATCH_OPTIONS = {
   halt: { type: 'string', value: 'WHEN,WHY', help: 'stop early, as with now,fail=1 or soon,fail=10%' },
   retries: {
     type: 'integer',
+    value: 'N',
     min: 1,
     help: 'try a failed or lost job up to N times in total (default: 1, or 6 if lost with --detach or --resume)',
   },

@@ -24,7 +24,7 @@ export const monVerb = defineVerb({
   details: `\
 Prints the chart once if the output is not a terminal. Keys: l load, s speed, m memory, u utilisation, d show or
 hide dead members, t totals, arrow keys to scroll, q or Ctrl-C to quit. The migrations shown are those of this member's
-own jobs, wherever they run, and of guests that arrive or leave. docs/reference/operating.md explains the bars.`,
+own jobs, wherever they run, and of guests that arrive or leave. docs/reference/watching.md explains the bars.`,
   rewrite: (args) => args.filter((arg) => !OLD_LAYOUT.test(arg)),
   examples: ['plumpos mon', 'plumpos mon -m', 'plumpos mon --json'],
   options: {
