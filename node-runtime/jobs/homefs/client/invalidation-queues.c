@@ -1,7 +1,7 @@
 /*
  * Applies the server's frames to the host's kernel. An invalidation can wait for a task that holds a directory or a
- * page, so threads apply them while the event loop goes on answering. Each node has one queue for itself and one for
- * its names.
+ * page, so threads apply them while the event loop goes on answering. Each node has one queue for itself, one for its
+ * names, and one for the client's own answers to direct writes.
  */
 #define _GNU_SOURCE
 #include "invalidation-queues.h"
@@ -44,6 +44,9 @@ static uint32_t last_serial;
 
 static uint32_t queue_of(const struct frame *frame)
 {
+	/* Such a write holds the inode's lock, for which a step in the other queues may wait. */
+	if (frame->flags & FLAG_ANSWERED)
+		return 2 * MAX_NODES + frame->node;
 	return 2 * frame->node + (frame->type == FRAME_INVALIDATE_NAME || frame->type == FRAME_FOLLOW);
 }
 
