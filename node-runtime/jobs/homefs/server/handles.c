@@ -11,6 +11,7 @@
 #include "cache/freshness.h"
 #include "cache/host-cache.h"
 #include "cache/lifetimes.h"
+#include "cache/other-writers.h"
 #include "cache/paths.h"
 #include "cache/programs.h"
 #include "cache/proofs.h"
@@ -78,6 +79,12 @@ static int is_full(void)
 	return free_count == 0 && next_id == MAX_HANDLES;
 }
 
+static int is_only_writer(const struct handle *handle)
+{
+	const unsigned *opened = handle->node->opened;
+	return host_caches && handle->access != O_RDONLY && opened[O_WRONLY] + opened[O_RDWR] == 1;
+}
+
 /* The kernel splits a write that goes through its cache, and another member's append could fall between the parts. */
 static struct handle *add_handle(struct request *request, int fd, uint32_t flags, struct fuse_open_out *out)
 {
@@ -93,6 +100,8 @@ static struct handle *add_handle(struct request *request, int fd, uint32_t flags
 	node_hold(node);
 	if (host_caches)
 		rechecks_add_if_unwatched(node);
+	if (is_only_writer(&handles[id]))
+		other_writers_watch(node, fd);
 	if (access != O_RDONLY)
 		programs_forget(node);
 	*out = (struct fuse_open_out){ .fh = id, .open_flags = flags & O_APPEND ? FOPEN_DIRECT_IO : 0 };
@@ -102,6 +111,10 @@ static struct handle *add_handle(struct request *request, int fd, uint32_t flags
 void handle_close(struct handle *handle)
 {
 	struct node *node = handle->node;
+	if (is_only_writer(handle)) {
+		changes_read_other_writers();
+		other_writers_unwatch(node, handle->fd);
+	}
 	close(handle->fd);
 	if (handle->access != O_WRONLY)
 		proofs_note_use(node, handle->opened_at);

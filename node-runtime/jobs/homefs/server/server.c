@@ -16,6 +16,7 @@
 #include "cache/installed.h"
 #include "cache/lifetimes.h"
 #include "cache/nodes.h"
+#include "cache/other-writers.h"
 #include "cache/recalls.h"
 #include "cache/rest.h"
 #include "cache/watches.h"
@@ -32,7 +33,7 @@
 
 /* Enough for all handles, their locks and the nodes that stay open. */
 enum { MAX_DESCRIPTORS = 4 * MAX_HANDLES };
-enum { POLL_WIRE, POLL_LISTENER, POLL_NEWCOMER, POLL_CHANGES, POLL_WORKERS, POLL_CONTROL, POLL_COUNT };
+enum { POLL_WIRE, POLL_LISTENER, POLL_NEWCOMER, POLL_CHANGES, POLL_WRITERS, POLL_WORKERS, POLL_CONTROL, POLL_COUNT };
 
 static int listen_from(struct sockaddr_in6 address)
 {
@@ -132,6 +133,7 @@ void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host,
 	server_start(1);
 	struct pollfd fds[POLL_COUNT] = {
 		[POLL_LISTENER] = { listener, POLLIN, 0 },
+		[POLL_WRITERS] = { other_writers_fd, POLLIN, 0 },
 		[POLL_WORKERS] = { workers_start(), POLLIN, 0 },
 		[POLL_CONTROL] = { control_listen(FD_PATH((int)server_port), obey), POLLIN, 0 },
 	};
@@ -154,6 +156,8 @@ void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host,
 			continue;
 		if (fds[POLL_CHANGES].revents != 0)
 			changes_read(NULL);
+		if (fds[POLL_WRITERS].revents != 0)
+			changes_read_other_writers();
 		if (fds[POLL_WORKERS].revents != 0)
 			workers_collect();
 		if (fds[POLL_WIRE].revents & ~POLLOUT)

@@ -15,6 +15,16 @@ for (const [name, watches, title] of [
     t.is(await rig.sh(`python3 fixtures/open-file.py ${name}`), 'new\n');
   });
 
+for (const [name, title] of [
+  ['flush', 'an open file sees each write at home while the host flushes a mapping of it'],
+  ['append', 'a reader of a file to which its host and home append gets exactly their lines'],
+])
+  test(title, async (t) => {
+    await using rig = await HomefsRig.open();
+    await rig.addHost({ host: 'home' });
+    t.is(await rig.sh(`python3 fixtures/two-writers.py ${name}`), '');
+  });
+
 test('a job that reads back what it writes does not wait for home each time', async (t) => {
   await using rig = await HomefsRig.open();
   const { link } = await rig.addHost({ host: 'home' });

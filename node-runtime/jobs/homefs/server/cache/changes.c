@@ -12,6 +12,7 @@
 #include "host-cache.h"
 #include "invalidations.h"
 #include "native/clock.h"
+#include "other-writers.h"
 #include "programs.h"
 #include "rechecks.h"
 #include "watches.h"
@@ -153,6 +154,11 @@ static void drop_contents(struct node *node)
 int changes_check_open_files(void)
 {
 	return rechecks_run(drop_contents);
+}
+
+void changes_read_other_writers(void)
+{
+	other_writers_read(drop_contents);
 }
 
 void changes_gain_watch(struct node *node)

@@ -22,6 +22,9 @@ void changes_check_at_barrier(struct node *node);
 /* Runs the checks of rechecks.h that are due. Returns the time until the next one in ms, or -1. */
 int changes_check_open_files(void);
 
+/* Sends the invalidations for the writes that other-writers.h has found. */
+void changes_read_other_writers(void);
+
 void changes_gain_watch(struct node *node);
 void changes_lose_watch(struct node *node);
 

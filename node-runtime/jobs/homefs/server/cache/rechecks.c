@@ -7,7 +7,7 @@
 #include "host-cache.h"
 #include "native/clock.h"
 
-/* Each drop makes a database fetch its pages again, and a hidden write needs a coincidence of microseconds. */
+/* Each drop makes a database fetch its pages again, and other-writers.c finds most hidden writes at once. */
 enum { UNWATCHED_DELAY_MS = 1000, OWN_WRITE_DELAY_MS = 10000 };
 /* Each run walks the whole list, so the nodes share their times. */
 enum { STEP_MS = 50 };
@@ -92,5 +92,5 @@ int rechecks_run(void (*drop)(struct node *node))
 				next_at = node->recheck_at;
 		}
 	}
-	return list_is_empty(&waiting) ? -1 : time_until(next_at);
+	return list_is_empty(&waiting) ? -1 : (int)time_until(next_at);
 }

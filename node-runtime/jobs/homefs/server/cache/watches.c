@@ -8,6 +8,7 @@
 
 #include "../../process.h"
 #include "../volumes.h"
+#include "other-writers.h"
 
 enum { BUCKETS = 1 << 14, MAX_WATCHES = 1 << 16, REMOVALS_PER_READ = 256 };
 
@@ -28,6 +29,7 @@ void watches_open(unsigned port)
 	uid_t own = geteuid();
 	int has_changed = seteuid(FIRST_WATCHER_ID + port) == 0;
 	instance = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+	other_writers_open();
 	if (has_changed && seteuid(own) < 0)
 		die("cannot become the user %u again", (unsigned)own);
 	unsigned quarter = read_setting("/proc/sys/fs/inotify/max_user_watches") / 4;
