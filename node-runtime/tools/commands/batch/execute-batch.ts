@@ -48,10 +48,13 @@ export async function executeBatch(batch: OpenBatch, execution: Execution, io: I
   return progress.exitStatus;
 }
 
-function factsOf({ settings, place }: OpenBatch, { usage }: Progress, throttle: number | undefined): WorkFacts {
+function factsOf(
+  { settings, place, isGroupable }: OpenBatch,
+  { usage }: Progress,
+  throttle: number | undefined,
+): WorkFacts {
   const ownPaths = ['.', settings.results, settings.joblog].filter((each) => each !== undefined);
   const slots = Math.min(fittingJobs(place, settings.cores), throttle ?? windowFor(place, settings));
-  const isGroupable = !settings.pipe && !settings.multiple && settings['max-replace-args'] === undefined;
   const starts = { jobs: usage.jobs, slots, groupSize: settings['max-args'] ?? 1 };
   return { jobsMs: usage.totalMs, ownPaths, ...(isGroupable && starts.groupSize > 0 && { starts }) };
 }

@@ -25,6 +25,6 @@ export function groupLines(
   const size = groupSize * Math.ceil(jobs / slots / rounds);
   return [
     `this PC was the limit: it started ${rate} jobs a second, which took ${Math.round((100 * agentBusyMs) / elapsedMs)} % of its agent's time`,
-    `to give each job several inputs, add -n ${size} (see "Group short jobs" in docs/guide/sweeps.md)`,
+    `add -n ${size} if your command handles several inputs; otherwise it also needs the loop of "Group short jobs" in docs/guide/sweeps.md`,
   ];
 }

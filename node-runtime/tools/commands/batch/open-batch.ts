@@ -36,6 +36,8 @@ export interface OpenBatch extends Disposable {
   /** The names of the columns, with --header. */
   readonly names: readonly string[] | undefined;
   readonly spreadOver: number | undefined;
+  /** Whether each input is one word, so that a loop over the words of -n runs the same commands. */
+  readonly isGroupable: boolean;
   /** Returns the jobs, apart from those that the log lets the batch skip. */
   planWith(log: JobLog | undefined): Plan;
 }
@@ -80,7 +82,9 @@ export async function openBatch(request: BatchRequest, place: Place, io: Io): Pr
     },
   });
   const owned = cleanUp.move();
-  return { settings, place, names, spreadOver, planWith, [Symbol.dispose]: () => owned.dispose() };
+  const repeatsWords = settings.multiple || settings['max-replace-args'] !== undefined;
+  const isGroupable = !settings.pipe && !repeatsWords && !hasColumns(settings) && request.sources.length <= 1;
+  return { settings, place, names, spreadOver, isGroupable, planWith, [Symbol.dispose]: () => owned.dispose() };
 }
 
 /** Returns stdin, and tells a user at a terminal that the batch waits for her. */
@@ -93,6 +97,10 @@ function hasNames({ header, pipe }: Settings): boolean {
   return header !== undefined && !pipe;
 }
 
+function hasColumns({ colsep, csv, header }: Settings): boolean {
+  return colsep !== undefined || csv || header !== undefined;
+}
+
 function templatesOf(
   { command, sources }: BatchRequest,
   settings: Settings,
@@ -100,8 +108,7 @@ function templatesOf(
   io: Io,
 ): Pick<Plan, 'template' | 'tagOf'> {
   const { pipe, quote, multiple, rowsPerJob } = settings;
-  const hasColumns = settings.colsep !== undefined || settings.csv || settings.header !== undefined;
-  const width = names?.length ?? (hasColumns ? Number.POSITIVE_INFINITY : Math.max(1, sources.length));
+  const width = names?.length ?? (hasColumns(settings) ? Number.POSITIVE_INFINITY : Math.max(1, sources.length));
   const options = {
     quote,
     appends: !pipe,

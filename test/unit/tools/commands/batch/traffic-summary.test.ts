@@ -52,7 +52,10 @@ test('a declaration is suggested where it pays, and never for a directory with r
 test('groups are suggested only if the starts kept the agent busy, and fill whole rounds', (t) => {
   const starts = { jobs: 5200, slots: 130, groupSize: 1 };
   const times = { elapsedMs: 80_000, jobsMs: 5_200_000, agentBusyMs: 60_000 };
-  t.regex(groupLines(starts, times).join(), /65 jobs a second, which took 75 % .* add -n 14 /);
+  t.regex(
+    groupLines(starts, times).join(),
+    /65 jobs a second, which took 75 % .*add -n 14 if your command handles several inputs/,
+  );
   t.regex(groupLines({ ...starts, groupSize: 2 }, times).join(), /add -n 28 /);
   t.deepEqual(groupLines(starts, { ...times, agentBusyMs: 8000 }), []);
   t.deepEqual(groupLines({ ...starts, jobs: 800 }, times), []);
