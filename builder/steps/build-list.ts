@@ -75,7 +75,8 @@ async function openLists(context: BuildContext, report: StepReport): Promise<str
   const sources = debianSources({ suite: plan.suite, mirror, keyring });
   const startMs = Date.now();
   const notice = (text: string) => report.notice(text);
-  context.apt = await AptRoot.open({ cache, sources, signal, fresh, notice, wantsAllSuites: true });
+  const warn = (text: string) => report.warn(text);
+  context.apt = await AptRoot.open({ cache, sources, signal, fresh, notice, warn, wantsAllSuites: true });
   return (await context.apt.fetchedAtMs) >= startMs ? 'refreshed' : undefined;
 }
 

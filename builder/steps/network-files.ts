@@ -1,8 +1,9 @@
 // Adds what network cards need beside their drivers to the root file system: Realtek's firmware and the Wi-Fi programs.
 import { globSync, realpathSync } from 'node:fs';
 import path from 'node:path';
-import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
+import { messageOf } from '#runtime/common/base/errors.ts';
 import { withCurrentPackages } from '../host/apt/moving-archive.ts';
+import { isPartUnavailable } from '../host/apt/busy-server.ts';
 import type { StepReport } from '../progress/build-progress.ts';
 import { type BuildContext, made } from './build-context.ts';
 import { firmwareDirectory, openFirmwareApt } from './kernel/collect-firmware.ts';
@@ -31,7 +32,7 @@ export async function addRealtekFirmware(context: BuildContext, report: StepRepo
     addPackages(context, [pkg]);
   } catch (error) {
     context.signal.throwIfAborted();
-    if (!(error instanceof PlumpError) || !['PLUMP_FETCH', 'PLUMP_PACKAGE'].includes(error.code)) throw error;
+    if (!isPartUnavailable(error)) throw error;
     report.warn(`the image lacks the firmware of Realtek's NICs, which is in non-free-firmware: ${messageOf(error)}`);
   }
 }

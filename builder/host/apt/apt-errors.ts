@@ -11,7 +11,7 @@ const NOT_FOUND = /^ +(404 |File not found)/m;
 /** apt prints the address of a failed file, and then the server's answer. */
 const BUSY = /^(?:Err|Ign):\d+ \S+.*\n +((?:429|503) [^[\n]*)/m;
 const NO_ANSWER =
-  /^ +(?:(?:429|5\d\d) |.*(?:timed out|Connection failed|(?:Could not|Unable to) connect|Error reading from server))/m;
+  /^ +(?:(?:408|429|5\d\d) |.*(?:timed out|Connection failed|(?:Could not|Unable to) connect|Error reading from server))/m;
 
 interface Output {
   readonly stdout: string;
@@ -50,7 +50,7 @@ function hintFor({ stdout, stderr }: Output): string {
     return "the archive is not signed with Debian's keys; if it has a key of its own, set PLUMPOS_KEYRING to a file with it";
   if (/Release file for \S+ is (expired|not valid yet)/.test(stderr))
     return "check this machine's clock; for an older state of the archive, name a dated snapshot (docs/reference/builder.md)";
-  if (/Hash Sum mismatch|has unexpected size|BADSIG|signatures were invalid|is not signed/.test(stderr))
+  if (FORGED.test(stderr) || (/signatures were invalid|is not signed/.test(stderr) && !NO_ANSWER.test(stdout)))
     return 'the archive does not match its signed index; try again later, or use another mirror';
   // apt prints this error for an unreachable archive too. Only its standard output shows the server's response.
   if (stderr.includes('does not have a Release file') && NOT_FOUND.test(stdout))

@@ -12,6 +12,8 @@ export interface AptRootOptions {
   readonly signal?: AbortSignal | undefined;
   /** Reports slow operations. */
   notice(text: string): void;
+  /** Reports that old package lists are in use. The default is a notice. */
+  warn?(text: string): void;
   /** Refresh the package lists regardless of their age, and unpack cached packages again. */
   readonly fresh?: boolean;
   /** Refresh the package lists if they lack an optional suite. */

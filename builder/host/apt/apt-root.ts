@@ -23,6 +23,7 @@ import {
   unusableSuites,
 } from './apt-errors.ts';
 import type { AptRootOptions } from './apt-options.ts';
+import { OWN_KEYS } from './debian-keyring.ts';
 import { run, toolEnvironment } from '../exec.ts';
 import { provideApt, updateFetchedApt } from './fetched-apt.ts';
 import { ReplacedPackageError } from './moving-archive.ts';
@@ -61,7 +62,8 @@ export class AptRoot {
 
   private constructor(options: AptRootOptions) {
     this.#options = options;
-    const stanzas = options.sources.map((source) => formatDeb822(source, options.kind));
+    // The cached lists must still be found after the repository has moved.
+    const stanzas = options.sources.map((source) => formatDeb822(source, options.kind).replace(`,${OWN_KEYS}`, ''));
     const identity = hash('sha256', stanzas.join('\n') + (options.foreign ?? '')).slice(0, 12);
     this.#directory = path.join(options.cache, 'apt', identity);
     this.#debs = path.join(options.cache, 'debs');
@@ -258,7 +260,9 @@ export class AptRoot {
     } catch (error) {
       this.#options.signal?.throwIfAborted();
       if (!stampStats) throw error;
-      this.#options.notice(`the package lists could not be refreshed; using the cached lists (${firstLine(error)})`);
+      const text = `the package lists could not be refreshed; using the cached lists (${firstLine(error)})`;
+      if (this.#options.warn === undefined) this.#options.notice(text);
+      else this.#options.warn(text);
       return;
     }
     await writeFile(stamp, await this.#listsIdentity());

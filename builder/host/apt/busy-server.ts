@@ -22,6 +22,12 @@ export class BusyServerError extends PlumpError {
   }
 }
 
+/** Whether the build may go on without an optional part after this error. A busy archive still has the part. */
+export function isPartUnavailable(error: unknown): boolean {
+  if (!(error instanceof PlumpError) || error instanceof BusyServerError) return false;
+  return ['PLUMP_FETCH', 'PLUMP_PACKAGE'].includes(error.code);
+}
+
 export interface Waiting {
   readonly signal?: AbortSignal | undefined;
   notice?(text: string): void;

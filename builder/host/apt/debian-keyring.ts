@@ -6,7 +6,7 @@ const KEYRINGS = ['gpg', 'pgp'].map((suffix) => `usr/share/keyrings/debian-archi
 /** A key's user ID names its release, as in "(14/forky)". */
 const NEWER_THAN_OURS = /\((1[4-9]|[2-9]\d)\/[a-z]+\)/;
 /** The archive, security and release keys of Debian 12 and 13, exported from the package debian-archive-keyring. */
-const OWN_KEYS = path.join(import.meta.dirname, 'debian-archive-keys.asc');
+export const OWN_KEYS = path.join(import.meta.dirname, 'debian-archive-keys.asc');
 
 /**
  * Returns the value of a source's Signed-By field: the machine's keyring together with this repository's, because either

@@ -74,7 +74,7 @@ export function openFirmwareApt(
   const { plan, cacheFolder: cache, signal } = context;
   const { mirror, keyring, 'no-cache': fresh } = plan.options;
   const sources = debianSources({ suite: plan.suite, mirror, keyring }).map((source) => ({ ...source, components }));
-  return AptRoot.open({ cache, sources, signal, fresh, notice: (text) => report.notice(text) });
+  return AptRoot.open({ cache, sources, signal, fresh, notice: (text) => report.notice(text), wantsAllSuites: true });
 }
 
 export function firmwareDirectory({ folder }: UnpackedPackage): string {

@@ -1,9 +1,10 @@
 // Fetches and installs the CRIU that members use when their kernel is too new for the CRIU of the image's suite.
 import path from 'node:path';
-import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
+import { messageOf } from '#runtime/common/base/errors.ts';
 import { isAtLeast, NEWER_CRIU_DIRECTORY, NEWEST_NEEDED_CRIU } from '#runtime/common/model/criu-versions.ts';
 import type { AptSource } from '../../formats/apt-sources.ts';
 import type { AptRootOptions } from '../../host/apt/apt-options.ts';
+import { isPartUnavailable } from '../../host/apt/busy-server.ts';
 import { AptRoot } from '../../host/apt/apt-root.ts';
 import { debianSources, type SourceOptions } from '../../host/apt/debian-sources.ts';
 import { withCurrentPackages } from '../../host/apt/moving-archive.ts';
@@ -47,7 +48,7 @@ export async function fetchNewerCriu(
     return criu;
   } catch (error) {
     options.signal?.throwIfAborted();
-    if (!(error instanceof PlumpError) || !['PLUMP_FETCH', 'PLUMP_PACKAGE'].includes(error.code)) throw error;
+    if (!isPartUnavailable(error)) throw error;
     report.warn(
       `heads get only CRIU ${imageCriu}, so jobs cannot migrate to or from a head with a recent kernel ` +
         `(docs/reference/image.md): fetching CRIU from Debian ${NEWER_CRIU_SUITE} failed: ${messageOf(error)}`,

@@ -4,6 +4,7 @@ import path from 'node:path';
 import type { Manifest, ManifestPackage } from '#runtime/common/model/manifest.ts';
 import type { AptSource } from '../../formats/apt-sources.ts';
 import { AptRoot } from '../../host/apt/apt-root.ts';
+import { pinnedSources } from '../../host/apt/retired-suites.ts';
 import { debianSources, type SourceOptions, sourcesWithBackports } from '../../host/apt/debian-sources.ts';
 import { SOURCE_LIST } from '../../host/own-output.ts';
 import { OUTPUTS } from '../../plan/arch.ts';
@@ -32,7 +33,7 @@ export async function collectSources(context: BuildContext, report: StepReport):
   const ofHeadCriu = headCriu?.packages.map((pkg) => ({ ...pkg, suite: headCriu.suite })) ?? [];
   const all = [...packages, ...headPackages, ...ofHeadCriu];
   for (const [suite, binaries] of Map.groupBy(all, (pkg) => pkg.suite ?? plan.suite))
-    archives.push(await open(sourcesOfSuite({ suite, mirror, keyring }), binaries));
+    archives.push(await open(pinnedSources(sourcesOfSuite({ suite, mirror, keyring })), binaries));
   const wanted = archives.flatMap(({ apt, sources }) => sources.map((source) => ({ apt, source })));
   // An archive may get a missing package back, so the step runs again whenever the lists are refreshed.
   const inputs = {

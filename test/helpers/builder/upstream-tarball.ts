@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } f
 import path from 'node:path';
 import { cacheFolder } from '#builder/cache/cache-folder.ts';
 import { AptRoot } from '#builder/host/apt/apt-root.ts';
+import { pinnedSources } from '#builder/host/apt/retired-suites.ts';
 import { environmentSources } from '#builder/host/apt/debian-sources.ts';
 
 export async function upstreamTarball(name: string, suite = 'bookworm'): Promise<string> {
@@ -14,7 +15,7 @@ export async function upstreamTarball(name: string, suite = 'bookworm'): Promise
   if (!existsSync(directory)) {
     const apt = await AptRoot.open({
       cache,
-      sources: environmentSources(process.env, suite),
+      sources: pinnedSources(environmentSources(process.env, suite)),
       kind: 'deb-src',
       notice: () => {},
     });

@@ -55,7 +55,7 @@ test.serial('the packages that arrived before a refusal stay in the cache', asyn
   t.notRegex(standIn.requests.join(), /InRelease/);
 });
 
-for (const status of [429, 500])
+for (const status of [408, 429, 500])
   test.serial(`a security archive that answers ${status} does not count as missing`, async (t) => {
     const { standIn, publish, openApt } = await openArchive(t);
     const mirror = standIn.mirrorAt(daysAgo(0));
@@ -67,6 +67,18 @@ for (const status of [429, 500])
     standIn.refuse = () => undefined;
     t.true(await (await openApt(mirror)).hasSecurityUpdates());
   });
+
+test.serial('old package lists that a busy archive does not refresh cause a warning', async (t) => {
+  const { standIn, publish, openApt } = await openArchive(t);
+  const mirror = standIn.mirrorAt(daysAgo(0));
+  const warnings = [];
+  await publish('1');
+  await openApt(mirror);
+  standIn.retryAfter = FOR_TOO_LONG;
+  standIn.refuse = () => 429;
+  await openApt(mirror, { fresh: true, warn: (text) => warnings.push(text) });
+  t.regex(warnings.join(), /could not be refreshed.*429/);
+});
 
 test.serial('the next build asks again for a security archive that was missing', async (t) => {
   const { standIn, publish, openApt } = await openArchive(t);

@@ -1,11 +1,13 @@
 // Downloads a file of a Debian archive without apt. The code of this directory also runs on Node.js 18.
 import { readFile } from 'node:fs/promises';
 import http from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
 import tls from 'node:tls';
 import { messageOf, PlumpError } from '#runtime/common/base/errors.ts';
 import { BusyServerError, type Waiting, whileBusy } from '../busy-server.ts';
 
 const MAX_ATTEMPTS = 3;
+const RETRY_MS = 1000;
 const HEAD_TIMEOUT_MS = 5000;
 const LOCAL_URL = /^(file|copy):(\/\/)?/;
 
@@ -27,7 +29,10 @@ export async function download(url: string, waiting: Waiting = {}): Promise<Buff
     } catch (error) {
       waiting.signal?.throwIfAborted();
       if (error instanceof BusyServerError) throw error;
-      if (attempt < MAX_ATTEMPTS) continue;
+      if (attempt < MAX_ATTEMPTS) {
+        await sleep(attempt * RETRY_MS);
+        continue;
+      }
       // fetch() has the reason in the cause of its error.
       const reason = messageOf((error as Error).cause ?? error);
       throw new PlumpError('PLUMP_FETCH', `fetching ${withoutPassword(url)} failed: ${reason}`, {
