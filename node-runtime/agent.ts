@@ -23,7 +23,7 @@ import { machineSpeed } from './policy/balance/speed.ts';
 import { Listeners } from './common/base/listeners.ts';
 import { startHpc } from './agent/hpc/start-hpc.ts';
 import { peerUid } from './system/linux/net/peer-credentials.ts';
-import { migrateSoftwareFile, SOFTWARE_FILE } from './system/linux/files/software-file.ts';
+import { migrateSoftwareFile } from './system/linux/files/software-file.ts';
 import { ListedMounts } from './jobs/home-services/listed-mounts.ts';
 import { Shares } from './jobs/mfs/shares.ts';
 import { moveLines } from './common/display/moves.ts';
@@ -51,8 +51,7 @@ async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<voi
   const speed = services.use(machineSpeed(stateDirectory, settings, clock, publish));
   void speed.begin();
   const [shares, listedMounts] = [new Shares(stateDirectory, !isHead, log), new ListedMounts(stateDirectory, log)];
-  migrateSoftwareFile(stateDirectory);
-  const installed = new ListedMounts(stateDirectory, log, SOFTWARE_FILE);
+  const installed = new ListedMounts(stateDirectory, log, migrateSoftwareFile(stateDirectory));
   const installedOf = (uid: number) => installed.list(uid);
   const confinements = isHead ? new Confinements({ stateDirectory, run: PATHS.run, installedOf }) : undefined;
   const files = { shares, listedMounts, installed, confinements, memberChanges: new Listeners() };

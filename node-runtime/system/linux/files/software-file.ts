@@ -4,12 +4,16 @@ import path from 'node:path';
 import { writeDurably } from './durable.ts';
 import { readText } from './read-text.ts';
 
-export const SOFTWARE_FILE = 'software.json';
+const SOFTWARE_FILE = 'software.json';
 
-/** That release wrote the list over a head's install record, so this must run before the record is written. */
-export function migrateSoftwareFile(stateDirectory: string): void {
+/**
+ * That release wrote the list over a head's install record, so this must run before the record is written.
+ * @returns the name of the file
+ */
+export function migrateSoftwareFile(stateDirectory: string): string {
   const file = path.join(stateDirectory, SOFTWARE_FILE);
   const former = path.join(stateDirectory, 'installed.json');
   if (!existsSync(file) && readText(former).includes('"users":'))
     writeDurably(file, readFileSync(former, 'utf8'), 0o600);
+  return SOFTWARE_FILE;
 }
