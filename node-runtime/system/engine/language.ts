@@ -11,6 +11,7 @@ import 'core-js/modules/es.iterator.filter.js';
 import 'core-js/modules/es.iterator.find.js';
 import 'core-js/modules/es.iterator.flat-map.js';
 import 'core-js/modules/es.iterator.for-each.js';
+import 'core-js/modules/es.iterator.from.js';
 import 'core-js/modules/es.iterator.map.js';
 import 'core-js/modules/es.iterator.reduce.js';
 import 'core-js/modules/es.iterator.some.js';
