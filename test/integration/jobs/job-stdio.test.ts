@@ -84,8 +84,9 @@ test.serial('jobs that write to one file at once overwrite nothing', async (t) =
 
 test.serial('a job has only the descriptors of its caller, even if the agent leaks others', async (t) => {
   const inspect = 'for fd in $(seq 3 300); do [ ! -e /proc/self/fd/$fd ] || echo $fd; done; echo no other';
-  const plain = `${(await rig.sh(`sh -c '${inspect}'`)).stdout}`;
-  t.is(`${(await rig.sh(`plumpos run sh -c '${inspect}'`)).stdout}`, plain);
+  // The terminal in which the tests run may have leaked descriptors too.
+  const closeAll = `bash -c 'for fd in {3..300}; do exec {fd}>&-; done; exec "$@" 7</dev/null' -`;
+  t.is(`${(await rig.sh(`${closeAll} plumpos run sh -c '${inspect}'`)).stdout}`, '7\nno other\n');
 });
 
 test.serial('/dev/null, closed descriptors and devices are the same inside the job', async (t) => {
