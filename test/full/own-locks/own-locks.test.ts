@@ -37,7 +37,10 @@ nativeTest("a job's own host name resolves, and outlasts a move and a checkpoint
   t.regex(await sh(`plumpos run --own-hostname --net host ${ownName}`), /^head-j\w{8} 127.0.2.1$/);
 });
 
-/** Steps are separated by spaces: `open`, `close`, `read`, `begin`, `commit`, `+FILE` to create a file and `?FILE` to wait for one. */
+/**
+ * Steps are separated by spaces: `open`, `close`, `read`, `begin`, `commit`, `flush` to write the lock file back, `+FILE`
+ * to create a file and `?FILE` to wait for one.
+ */
 const LMDB_JOB = `#!/usr/bin/python3
 import lmdb, os, sys, time
 for step in sys.argv[2:]:
@@ -46,6 +49,7 @@ for step in sys.argv[2:]:
     elif step == 'read': env.begin().get(b'old')
     elif step == 'begin': change = env.begin(write=True)
     elif step == 'commit': change.put(sys.argv[1].encode(), b'x'); change.commit()
+    elif step == 'flush': os.system('sync db/lock.mdb')
     elif step[0] == '+': open(step[1:], 'w').close()
     else:
         while not os.path.exists(step[1:]): time.sleep(0.02)`;
@@ -56,6 +60,10 @@ const LMDB_CASES = {
   'a writer fails after a commit at home': [{ a_head: `open +1 ?2 ${PUT} +3`, b_n2: `?1 open +2 ?3 ${PUT}` }, 'a'],
   'a writer fails during a transaction at home': [
     { a_head: '?1 open begin +2 ?b.ended commit', b_n2: 'open begin +1 ?2 commit' },
+    'a',
+  ],
+  'a writer fails whose mutex reaches home during a transaction there': [
+    { a_head: '?1 open begin +2 ?b.ended commit', b_n2: 'open begin +1 ?2 flush commit' },
     'a',
   ],
   'a writer at home goes on from the commit of a node': [

@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -36,6 +37,7 @@ struct lock_page {
 };
 
 static const uint32_t MAGIC = 0xbeefc0de;
+enum { MUTEX_BYTES = 40 };
 enum { KNOWN_VERSION = 1, MAX_PAGE_BYTES = 65536, OWNER_BITS = 0x3fffffff, WRITEBACK_TIMEOUT_MS = 1000 };
 /* A server locks this byte of the lock file during a commit. LMDB locks byte 0 and those that equal PIDs. */
 static const struct fuse_file_lock COMMIT_LOCK = { .start = 1ULL << 40, .end = 1ULL << 40, .type = F_WRLCK };
@@ -254,7 +256,7 @@ int lmdb_begin_write(struct lmdb_write *write, const struct handle *handle)
 
 	*write = (struct lmdb_write){ 0 };
 	if (lock == NULL && is_lock_file(handle->node))
-		*write = (struct lmdb_write){ .lock = handle->node, .mutex = read_lock_page(handle->node).mutex };
+		*write = (struct lmdb_write){ .lock = handle->node };
 	if (lock == NULL)
 		return 0;
 	*write = (struct lmdb_write){ .data = handle->node, .lock = lock };
@@ -268,6 +270,43 @@ int lmdb_begin_write(struct lmdb_write *write, const struct handle *handle)
 	return HOMEFS_DATABASE_CONFLICT;
 }
 
+/* A program at home can take the mutex at any moment, so a free one is replaced atomically. */
+static int claim_mutex(const struct node *lock, uint32_t value)
+{
+	int fd = handles_next_mappable(lock, NULL)->fd;
+	struct lock_page *page = mmap(NULL, sizeof *page, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+
+	if (page == MAP_FAILED)
+		return !is_mutex_taken(lock);
+	uint32_t old = __atomic_load_n(&page->mutex, __ATOMIC_SEQ_CST), owner = old & OWNER_BITS;
+	int is_claimed =
+		owner != 0 ? owner == lock->lmdb.mutex : __sync_bool_compare_and_swap(&page->mutex, old, value);
+	munmap(page, sizeof *page);
+	return is_claimed;
+}
+
+void lmdb_protect_mutex(const struct lmdb_write *write, struct page_change *change)
+{
+	enum { AT = offsetof(struct lock_page, mutex) };
+	struct node *lock = write->lock, *data;
+
+	if (lock == NULL || write->data != NULL || change->offset != 0 || (change->mask[AT / 8] & 0xf) == 0)
+		return;
+	struct lock_page page = read_lock_page(lock);
+	uint32_t value = page.mutex == lock->lmdb.mutex ? page.mutex : 0;
+	for (size_t i = 0; i < sizeof value; i++)
+		if (change->mask[AT / 8] >> i & 1)
+			((uint8_t *)&value)[i] = change->bytes[AT + i];
+	if (!has_known_layout(&page) || claim_mutex(lock, value)) {
+		lock->lmdb.mutex = value & OWNER_BITS;
+		return;
+	}
+	memset(&change->mask[AT / 8], 0, MUTEX_BYTES / 8);
+	metas_beside(lock, &data);
+	outdate_handles(lock, NULL);
+	outdate_handles(data, NULL);
+}
+
 int lmdb_end_write(const struct lmdb_write *write, uint64_t offset, int is_mapped)
 {
 	struct node *lock = write->lock, *data;
@@ -276,8 +315,6 @@ int lmdb_end_write(const struct lmdb_write *write, uint64_t offset, int is_mappe
 		return 0;
 	struct metas metas = metas_beside(lock, &data);
 	if (write->data == NULL) {
-		uint32_t mutex = read_lock_page(lock).mutex;
-		lock->lmdb.mutex = mutex == write->mutex ? lock->lmdb.mutex : mutex;
 		lock->lmdb.writeback_until = 0;
 		/* The host's page may have had the number of an older commit. */
 		publish_commit(lock, metas.commit);

@@ -22,6 +22,7 @@ enum { MAX_WRITTEN_RUNS = 4 };
 
 struct target {
 	int fd;
+	const struct lmdb_write *database;
 	/* The range of the request, from the start of its first page. */
 	uint64_t start, end;
 	/* It is NULL until a page needs it, and MAP_FAILED if the range cannot be mapped. */
@@ -153,6 +154,8 @@ static int merge_pages(struct target *target, uint64_t offset, const uint8_t *da
 	     change.offset += change.length) {
 		change.length = length_in_page(change.offset, target->end);
 		int error = take_change(target->fd, &change, &data, end);
+		if (error == 0)
+			lmdb_protect_mutex(target->database, &change);
 		if (error == 0 && find_bit(&change, 0, 1) < change.length) {
 			error = write_last(target, 0);
 			target->last = change;
@@ -169,11 +172,13 @@ static int merge_pages(struct target *target, uint64_t offset, const uint8_t *da
 	return error != 0 ? error : conflict;
 }
 
-int merge_changes(int fd, const struct fuse_write_in *in, const uint8_t *data, size_t length)
+int merge_changes(int fd, const struct fuse_write_in *in, const uint8_t *data, size_t length,
+                  const struct lmdb_write *database)
 {
 	if (in->size > MAX_WRITE || in->offset > (uint64_t)INT64_MAX - in->size)
 		return EINVAL;
 	struct target target = { .fd = fd,
+		                 .database = database,
 		                 .start = in->offset - in->offset % PAGE_BYTES,
 		                 .end = in->offset + in->size };
 	int error = merge_pages(&target, in->offset, data, data + length);

@@ -3,12 +3,14 @@
 #define HOMEFS_MERGE_H
 
 #include "../protocol.h"
+#include "lmdb.h"
 
 /*
  * Applies the data of an OPCODE_MERGE request. Returns 0 or an errno. With HOMEFS_PAGE_CONFLICT it has left a page
  * alone, and has written the others.
  */
-int merge_changes(int fd, const struct fuse_write_in *in, const uint8_t *data, size_t length);
+int merge_changes(int fd, const struct fuse_write_in *in, const uint8_t *data, size_t length,
+                  const struct lmdb_write *database);
 
 /* Reads the page that contains the offset, with zeros beyond the end of the file. Returns 0 or an errno. */
 int merge_read_page(int fd, uint64_t offset, uint8_t page[PAGE_BYTES]);

@@ -183,7 +183,7 @@ int writes_merge(struct request *request)
 		error = lmdb_begin_write(&database, handle);
 	int was_current = rechecks_would_keep(node);
 	if (error == 0)
-		error = merge_changes(handle->fd, in, (const uint8_t *)request->data, request->data_length);
+		error = merge_changes(handle->fd, in, (const uint8_t *)request->data, request->data_length, &database);
 	cache_on_write(node, in->offset + in->size);
 	changes_read(node);
 	if (was_current)
