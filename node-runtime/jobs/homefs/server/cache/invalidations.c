@@ -24,6 +24,8 @@ void invalidate_node(struct node *node, enum extent_of_change extent)
 	struct frame frame = frame_for(node, FRAME_INVALIDATE);
 	if (extent == ATTRIBUTES_ONLY)
 		rechecks_add(node, 0);
+	else
+		rechecks_accept(node);
 	cache_on_invalidated(node, extent);
 	frame.rights = cache_rights(node);
 	wire_send(frame, &out, sizeof out, NULL, 0);

@@ -65,7 +65,8 @@ int rechecks_would_keep(struct node *node)
 
 void rechecks_accept(struct node *node)
 {
-	node->recheck_version = version_now(node);
+	if (node->recheck_at != 0)
+		node->recheck_version = version_now(node);
 }
 
 static void check(struct node *node, void (*drop)(struct node *node))

@@ -16,9 +16,11 @@ void rechecks_add_if_unwatched(struct node *node);
 /* The host's own write may have hidden another one, which leaves no trace in the file's times. */
 void rechecks_add_after_own_write(struct node *node);
 
-/* A writeback must not cause a drop, which would cause the next writeback. These two calls enclose it. */
-int rechecks_would_keep(struct node *node);
+/* The changes so far cause no drop. Call it when the host is told to drop the contents anyway. */
 void rechecks_accept(struct node *node);
+
+/* A writeback must not cause a drop, which would cause the next writeback. If this was true before it, accept it. */
+int rechecks_would_keep(struct node *node);
 
 /* Drops the contents of the due nodes that have changed. Returns the time until the next one in ms, or -1. */
 int rechecks_run(void (*drop)(struct node *node));
