@@ -148,7 +148,8 @@ test.serial('a build tree and an image file become boot menu entries', async (t)
   ];
   const { status, stderr } = await place.run('build', ...options);
   t.is(status, 0, stderr);
-  t.regex(place.read('forms/pxe/plumpos.ipxe'), /item TREE [^]*item BARE [^]*--default TREE/);
+  const menu = /^set kernel TREE$[^]*item TREE [^]*item BARE [^]*--default \$\{kernel\}/m;
+  t.regex(place.read('forms/pxe/plumpos.ipxe'), menu);
 });
 
 test.serial('the modules of a build tree are stripped of debug information', async (t) => {

@@ -106,7 +106,10 @@ test.serial('every boot menu lists both kernels in the order given', async (t) =
   // The EFI stub concatenates the initrds as they are, and the kernel misses one that is not aligned to 4 bytes.
   for (const initrd of ['mykernel/initrd.img', 'mykernel/modules.cpio', 'root.cpio'])
     t.is(statSync(place.path(`final/pxe/${initrd}`)).size % 4, 0);
-  t.regex(pxe('plumpos.ipxe'), /item mykernel [^]*item STOCK\.deb [^]*--default mykernel/);
+  t.regex(
+    pxe('plumpos.ipxe'),
+    /^set kernel mykernel$[^]*item mykernel [^]*item STOCK\.deb [^]*--default \$\{kernel\}/m,
+  );
   t.regex(pxe('pxelinux.cfg/default'), /^ {2}APPEND mykernel -- 32-bit$/m);
   t.regex(pxe('grub/grub.cfg'), /--id mykernel [^]*--id STOCK\.deb /);
 });
