@@ -5,12 +5,19 @@ import { rm } from 'node:fs/promises';
 import { encodeEthernet, EthernetReader } from './ethernet-stream.ts';
 import type { Faults, Switch, SwitchPort } from './switch.ts';
 
+/** A real card pads what it sends to this length. QEMU's cards do not, and the driver of an NE2000 drops the frame. */
+const PADDED_BYTES = 60;
+
 /** The socket for one NIC. A restarted VM connects to the same socket again. */
 export interface PortSocket extends AsyncDisposable {
   /** For QEMU: `-netdev stream,server=off,addr.type=unix,addr.path=…` */
   readonly path: string;
   /** Changes the faults of this port. They persist when the VM restarts. */
   fault(faults: Partial<Faults>): void;
+}
+
+function padded(frame: Buffer): Buffer {
+  return frame.length < PADDED_BYTES ? Buffer.concat([frame], PADDED_BYTES) : frame;
 }
 
 /** Listens on `path` for one NIC of the machine `owner`. */
@@ -24,7 +31,7 @@ export async function openPort(ethernet: Switch, owner: string, path: string): P
       get waiting() {
         return socket.writableLength;
       },
-      send: (frame) => void socket.write(encodeEthernet(frame)),
+      send: (frame) => void socket.write(encodeEthernet(padded(frame))),
     });
     port.faults = faults;
     plugged = port;

@@ -117,7 +117,7 @@ test('machines connect through sockets, faults survive a restart, and a capture 
     new Promise<string>((resolve) => b.once('data', (data: Buffer) => resolve(textOf(data.subarray(4)))));
   const first = received();
   a.write(encodeEthernet(frame(255, 1, 'hello')));
-  t.is(await first, 'hello');
+  t.is(await first, 'hello'.padEnd(46, '\0'), 'a short frame is padded to 60 bytes');
   two.fault({ cut: true });
   b.destroy();
   b = await plugIn(two.path);
@@ -126,7 +126,7 @@ test('machines connect through sockets, faults survive a restart, and a capture 
   await new Promise((resolve) => setTimeout(resolve, 100));
   two.fault({ cut: false });
   a.write(encodeEthernet(frame(255, 1, 'back')));
-  t.is(await next, 'back');
+  t.is(await next, 'back'.padEnd(46, '\0'));
   await capture[Symbol.asyncDispose]();
   const pcap = readFileSync(path.join(directory, 'x.pcap'));
   t.is(pcap.readUInt32LE(0), 0xa1b2c3d4);
