@@ -26,6 +26,7 @@
 #include "native/clues.h"
 #include "deputy/captured.h"
 #include "deputy/deputy.h"
+#include "deputy/end-report.h"
 #include "io/extras.h"
 #include "command/files.h"
 #include "deputy/inner.h"

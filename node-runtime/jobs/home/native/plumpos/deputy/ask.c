@@ -1,4 +1,4 @@
-/* The client of the agent's run socket: requests a job, with retries, and reports its exit status. */
+/* The client of the agent's run socket: requests a job, with retries, and asks about its progress. */
 #define _GNU_SOURCE
 #include "ask.h"
 
@@ -9,7 +9,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/time.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "native/channel-table.h"
@@ -22,53 +21,16 @@
 #include "../io/log-sync.h"
 #include "../io/outputs.h"
 #include "resume.h"
+#include "run-socket.h"
 #include "services.h"
 #include "start-signals.h"
 #include "../io/warnings.h"
 
 enum {
-	FAILED = 125, /* a failure of PlumpOS, not of the program */
-	MAX_RETRY_MS = 2000,
 	AGENT_ABSENT_MS = 60000,
 	NOTICE_AFTER_MS = 2000, /* a restart of the agent takes less than this */
 	MAX_DEFAULTS_BYTES = 1 << 16,
-	MAX_LINE = 8448, /* holds a path as hexadecimal digits */
 };
-
-/* Uses MSG_NOSIGNAL, so that an agent that disconnects does not kill us with SIGPIPE. */
-static int send_all(int fd, const void *bytes, size_t length)
-{
-	const unsigned char *next = bytes;
-	while (length > 0) {
-		ssize_t n = send(fd, next, length, MSG_NOSIGNAL);
-		if (n <= 0 && !(n < 0 && errno == EINTR))
-			return -1;
-		next += n > 0 ? n : 0;
-		length -= n > 0 ? (size_t)n : 0;
-	}
-	return 0;
-}
-
-static int send_request(int fd, const struct text *request)
-{
-	unsigned char head[4];
-	put_u32le(head, (uint32_t)request->length);
-	return send_all(fd, head, sizeof head) < 0 ? -1 : send_all(fd, request->bytes, request->length);
-}
-
-/* Reads one line without its newline. Returns -1 if the agent is gone or the line is too long. */
-static int read_line(int fd, char *line)
-{
-	for (int length = 0; length < MAX_LINE; length++) {
-		if (read_some(fd, line + length, 1) != 1)
-			return -1;
-		if (line[length] == '\n') {
-			line[length] = 0;
-			return length;
-		}
-	}
-	return -1;
-}
 
 static int parse_job(struct job *job, char *text)
 {
@@ -242,98 +204,6 @@ int no_agent(void)
 	return FAILED;
 }
 
-static int is_handed_over;
-static unsigned long long used_cpu_ms, used_resident_kb;
-
-void ask_note_usage(unsigned long long cpu_ms, unsigned long long resident_kb)
-{
-	used_cpu_ms = cpu_ms;
-	used_resident_kb = resident_kb;
-}
-
-/* Home does not hold such a failure against the job's host. */
-static void describe_space(struct text *request)
-{
-	struct statfs disk;
-
-	if (outputs_lack_space())
-		text_record(request, "space=lacking");
-	else if (statfs(".", &disk) == 0 && disk.f_bavail < disk.f_blocks / 100 * NEARLY_FULL_PERCENT)
-		text_record(request, "space=low");
-}
-
-/* A confined job has succeeded only if home has answered, and has refused it no read. */
-static int is_answered, has_failed_read;
-
-static void read_end_lines(int fd)
-{
-	char line[MAX_LINE];
-	while (read_line(fd, line) >= 0) {
-		int is_failure = strncmp(line, "failure ", 8) == 0;
-		if (strncmp(line, "usage ", 6) == 0)
-			batch_report_text("usage", line + 6);
-		else if (!is_answered && (is_failure || strncmp(line, "refusal ", 8) == 0))
-			warnings_raise(line + 8);
-		has_failed_read |= is_failure;
-	}
-	is_answered = 1;
-	warnings_flush();
-}
-
-int ask_status_after_success(void)
-{
-	if (!services_are_confined() || is_answered)
-		return has_failed_read;
-	fprintf(stderr, "plumpos run: the agent cannot tell whether this confined job was refused a file\n");
-	return FAILED;
-}
-
-static void report_end(const struct job *job, int wait_status, int is_outlived, int keep_trying)
-{
-	struct text request = { 0 };
-	char line[MAX_LINE];
-	text_record(&request, "verb=ended");
-	text_record(&request, "id=%s", job->id);
-	text_record(&request, "token=%s", job->token);
-	text_record(&request, "status=%d", wait_status);
-	if (used_resident_kb > 0)
-		text_record(&request, "usage=%llu %llu", used_cpu_ms, used_resident_kb);
-	if (wait_status != 0)
-		describe_space(&request);
-	if (is_outlived)
-		text_record(&request, "outlived=1");
-	for (int tries = keep_trying || (services_are_confined() && wait_status == 0) ? 150 : 1; tries > 0; tries--) {
-		int fd = unix_connect(inner_run_socket(), 0);
-		int answered = fd >= 0 && send_request(fd, &request) == 0 && read_line(fd, line) >= 0;
-		if (answered)
-			read_end_lines(fd);
-		if (fd >= 0)
-			close(fd);
-		/* The answer may carry advice about the job's status. */
-		if (answered && strncmp(line, "ok ", 3) == 0 && line[3] != 0)
-			fprintf(stderr, "plumpos run: %s\n", line + 3);
-		if (answered || tries == 1)
-			break;
-		pause_ms(MAX_RETRY_MS);
-	}
-	free(request.bytes);
-}
-
-void ask_ended(const struct job *job, int wait_status, int keep_trying)
-{
-	if (!is_handed_over)
-		report_end(job, wait_status, 0, keep_trying);
-}
-
-unsigned char ask_outlived(const struct job *job, int wait_status)
-{
-	report_end(job, wait_status, 1, 1);
-	unsigned char verdict = (unsigned char)(is_answered | has_failed_read << 1);
-	/* The refusals of the background processes follow when those end. */
-	is_answered = 0;
-	return verdict;
-}
-
 /* Sends the request with the verb, frees it, and reads the answer. Returns -1 if none arrives in time. */
 static int ask_about(const struct job *job, const char *verb, struct text *request, char *line, long timeout_s)
 {
@@ -379,11 +249,4 @@ void ask_delivered(const struct job *job)
 			return;
 		pause_ms(MAX_RETRY_MS);
 	}
-}
-
-void ask_hand_over(unsigned char verdict)
-{
-	is_answered = verdict & 1;
-	has_failed_read = verdict >> 1;
-	is_handed_over = 1;
 }

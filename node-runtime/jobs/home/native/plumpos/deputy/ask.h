@@ -1,4 +1,4 @@
-/* Requests a job from the agent, and reports how it ended. */
+/* Requests a job from the agent, and asks about its progress. */
 #ifndef PLUMPOS_ASK_H
 #define PLUMPOS_ASK_H
 
@@ -48,26 +48,11 @@ char *ask_defaults(const char *text, size_t *length);
 /* Prints that there is no agent, and returns the exit status. */
 int no_agent(void);
 
-/* Takes the shim's figures, which the following reports pass on. */
-void ask_note_usage(unsigned long long cpu_ms, unsigned long long resident_kb);
-
-/* Reports the raw wait status to the agent. With `keep_trying`, retries for up to five minutes. */
-void ask_ended(const struct job *job, int wait_status, int keep_trying);
-
-/* Reports the status of a program whose background processes run on. The calling process becomes the job's deputy. */
-unsigned char ask_outlived(const struct job *job, int wait_status);
-
 /* Returns -1 if the agent does not answer within a second. */
 int ask_generations(const struct job *job, struct generations *generations);
 
 /* Reports how much output was written before the job was stopped at a checkpoint. */
 void ask_delivered(const struct job *job);
-
-/* Returns the exit status of a job whose program has ended with 0. Call it after ask_ended. */
-int ask_status_after_success(void);
-
-/* Makes ask_ended do nothing, because another process has become the deputy. Its ask_outlived gives the verdict. */
-void ask_hand_over(unsigned char verdict);
 
 /* Lists the signals that the job has not got yet, with bit 0 for signal 1. Returns -1 if the agent does not answer. */
 int ask_late_signals(const struct job *job, uint64_t signals);

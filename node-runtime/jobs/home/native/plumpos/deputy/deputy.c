@@ -12,6 +12,7 @@
 #include "native/tunnel.h"
 #include "batch-report.h"
 #include "captured.h"
+#include "end-report.h"
 #include "../io/extras.h"
 #include "final-status.h"
 #include "../io/forward-files.h"

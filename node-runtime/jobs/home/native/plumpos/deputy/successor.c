@@ -7,6 +7,7 @@
 
 #include "native/io.h"
 #include "batch-report.h"
+#include "end-report.h"
 #include "witness.h"
 
 int successor_fork(const struct job *job, int wait_status)
