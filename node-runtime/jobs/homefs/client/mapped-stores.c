@@ -1,6 +1,6 @@
 /*
- * Sends a job's mapped stores home before it renames, links or removes a file. If home cannot write them, its fence
- * then refuses the change. FUSE reports neither a mapping nor a store, so the client makes the kernel write back
+ * Sends a job's mapped stores home before it creates, renames, links or removes a file. If home cannot write them, its
+ * fence then refuses the change. FUSE reports neither a mapping nor a store, so the client makes the kernel write back
  * whatever is dirty.
  */
 #define _GNU_SOURCE
@@ -39,6 +39,22 @@ static int changes_name(uint32_t opcode)
 {
 	return opcode == FUSE_RENAME || opcode == FUSE_RENAME2 || opcode == FUSE_LINK || opcode == FUSE_SYMLINK ||
 	       opcode == FUSE_UNLINK || opcode == FUSE_RMDIR;
+}
+
+/*
+ * A new file can be a marker for results in a mapping. A locked file is no reason for that flush, which would send the
+ * mutex of an LMDB transaction home, where the next writer would wait for it for ever.
+ */
+static int may_create_marker(uint32_t opcode, uint32_t job, const uint8_t *rights)
+{
+	if (opcode != FUSE_CREATE && opcode != FUSE_MKNOD && opcode != FUSE_MKDIR)
+		return 0;
+	LIST_EACH (link, &mappable_handles) {
+		const struct mappable_handle *handle = LIST_ITEM(link, struct mappable_handle, link);
+		if (handle->job == job && handle->file->chunk_count > 0 && !(rights[handle->file->slot] & RIGHT_LOCKED))
+			return 1;
+	}
+	return 0;
 }
 
 /* A store needs a cached page, and each of those has a baseline. */
@@ -87,11 +103,14 @@ void mapped_stores_note_writeback(const struct tracked_file *file, uint32_t byte
 	foreign_bytes[file->volume] += bytes;
 }
 
-int mapped_stores_postpone(unsigned volume, const struct fuse_in_header *head)
+int mapped_stores_postpone(unsigned volume, const struct fuse_in_header *head, const uint8_t *rights)
 {
-	if (!changes_name(head->opcode) || list_is_empty(&mappable_handles) || own_calls_include(head))
+	if (!is_change(head->opcode) || list_is_empty(&mappable_handles) || own_calls_include(head))
 		return 0;
-	uint32_t queue = queues_create(), job = job_of(head->pid);
+	uint32_t job = job_of(head->pid);
+	if (!changes_name(head->opcode) && !may_create_marker(head->opcode, job, rights))
+		return 0;
+	uint32_t queue = queues_create();
 	unsigned flushes = 0;
 	for (unsigned each = 0; each < device_count; each++)
 		flushes += (unsigned)add_flush(queue, job, each);

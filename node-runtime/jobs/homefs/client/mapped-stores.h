@@ -1,11 +1,11 @@
-/* Sends a job's mapped stores home before it renames, links or removes a file. */
+/* Sends a job's mapped stores home before it creates, renames, links or removes a file. */
 #ifndef HOMEFS_MAPPED_STORES_H
 #define HOMEFS_MAPPED_STORES_H
 
 #include "baseline-fetches.h"
 
-/* Returns whether it has kept the request, which mapped_stores_run then sends. */
-int mapped_stores_postpone(unsigned volume, const struct fuse_in_header *head);
+/* Returns whether it has kept the request, which mapped_stores_run then sends. `rights` is indexed by node_slot. */
+int mapped_stores_postpone(unsigned volume, const struct fuse_in_header *head, const uint8_t *rights);
 
 void mapped_stores_note_writeback(const struct tracked_file *file, uint32_t bytes);
 

@@ -110,6 +110,8 @@ for (const [change, call] of [
   ['link it', "os.link('small/part', 'small/whole')"],
   ['remove its input', "os.unlink('source')"],
   ['point to it', "os.symlink('part', 'small/whole')"],
+  ['mark it as done with a file', "open('small/whole', 'w')"],
+  ['mark it as done with a directory', "os.mkdir('small/whole')"],
 ])
   test.serial(`a job whose mapped output does not fit on the disk cannot ${change}`, async (t) => {
     const program = `import mmap, os
