@@ -41,6 +41,9 @@ const ENTRY = /^([1-9]\d{0,8})\t([^\t]*)(?:\t[^\t]*){2}\t([^\t]*)\t[^\t]*\t(-?\d
 /** A longer group of lines takes several writes, so that a reader knows how far back a power cut can reach. */
 const MAX_WRITE_BYTES = 2 ** 16;
 
+/** Starts the shell comment that follows a command if only the tag tells the job from others. */
+export const TAG_COMMENT = ' # tag:';
+
 export function hasFailed({ status, signal }: JobExit): boolean {
   return status !== 0 || signal !== 0;
 }
@@ -64,6 +67,7 @@ export class JobLog implements AsyncDisposable {
   readonly #ownFrom: number;
   readonly #numberedFrom: number;
   #size = 0;
+  #hasTags: boolean | undefined;
 
   private constructor(handle: FileHandle, file: string, ownFrom: number, numberedFrom: number) {
     this.#numberedFrom = numberedFrom;
@@ -124,6 +128,11 @@ export class JobLog implements AsyncDisposable {
   /** Whether the job has failed in this sweep itself, so that `--resume-failed` does not apply to it. */
   isOwnFailure(seq: number): boolean {
     return this.#ownFailures.has(seq);
+  }
+
+  /** False if the log was begun without the comments of tags, so that its jobs can be found only by their commands. */
+  get takesTags(): boolean {
+    return this.#hasTags ?? true;
   }
 
   /** The bytes of all whole lines. */
@@ -188,6 +197,7 @@ export class JobLog implements AsyncDisposable {
     }
     if (Number(inputBytes) > 0) this.#inputBytes[Number(seq)] = Number(inputBytes);
     this.#earlier[Number(seq)] = (Number(signal) << 8) + (Number(status) & 0xff);
+    this.#hasTags ??= command.includes(TAG_COMMENT);
     this.commands.add(Number(seq), command, mayMove);
   }
 

@@ -14,7 +14,7 @@ import { type OptionValues, readOptionValues } from './option-values.ts';
 import type { Job, Plan } from './pending-jobs.ts';
 import { PipeBlocks } from './input/pipe-blocks.ts';
 import { fittingJobs, type Place } from './place.ts';
-import type { JobInput, Notation } from './shell/placeholders.ts';
+import { type JobInput, type Notation, omitsArguments } from './shell/placeholders.ts';
 import { tagTemplate } from './shell/tag-template.ts';
 
 export type Settings = Omit<BatchOptions, keyof OptionValues> & OptionValues;
@@ -72,23 +72,26 @@ export async function openBatch(request: BatchRequest, place: Place, io: Io): Pr
   io.signal.addEventListener('abort', () => input[Symbol.dispose](), { once: true });
   const names = hasNames(settings) && input instanceof ArgumentLists ? await input.readHeaders() : undefined;
   io.signal.throwIfAborted();
-  const { template, tagOf } = templatesOf(request, settings, names, io);
+  const { template, tagOf, needsTags } = templatesOf(request, settings, names, io);
   const spreadOver = settings.multiple
     ? (request.spreadOver ?? settings.jobs?.(fittingJobs(place)) ?? fittingJobs(place, settings.cores))
     : undefined;
   const source =
     input instanceof PipeBlocks ? input : new ListJobs(input, template, { rows: settings.rowsPerJob, spreadOver });
   const file = settings.joblog ?? 'the job log';
-  const isTagged = settings.results === undefined && (settings.tag || settings.tagstring !== undefined);
   const planWith = (log: JobLog | undefined): Plan => ({
     source,
     template,
     tagOf,
     dropsArguments: settings.rowsPerJob === 0,
+    logsTags: needsTags && log?.takesTags === true,
     // The blocks of --pipe all have one command.
-    numbering: log === undefined || settings.pipe ? undefined : { logged: log.commands, file, isTagged },
-    earlier({ seq, command, inputBytes }: Job) {
-      const exit = log?.earlier(seq, command, inputBytes);
+    numbering:
+      log === undefined || settings.pipe
+        ? undefined
+        : { logged: log.commands, file, lacksTags: needsTags && !log.takesTags },
+    earlier({ seq, logged, inputBytes }: Job) {
+      const exit = log?.earlier(seq, logged, inputBytes);
       const runsAgain = exit !== undefined && settings['resume-failed'] && hasFailed(exit) && !log?.isOwnFailure(seq);
       return runsAgain || exit === undefined ? undefined : { ...exit, host: log?.hostOfFailure(seq) ?? '-' };
     },
@@ -125,7 +128,7 @@ function templatesOf(
   settings: Settings,
   names: readonly string[] | undefined,
   io: Io,
-): Pick<Plan, 'template' | 'tagOf'> {
+): Pick<Plan, 'template' | 'tagOf'> & { readonly needsTags: boolean } {
   const { pipe, quote, multiple, rowsPerJob } = settings;
   const width = names?.length ?? (hasColumns(settings) ? Number.POSITIVE_INFINITY : Math.max(1, sources.length));
   const options = {
@@ -137,7 +140,10 @@ function templatesOf(
     maxPosition: pipe ? 0 : multiple || rowsPerJob !== undefined ? Number.POSITIVE_INFINITY : width,
   };
   const template = command.length > 0 ? new CommandTemplate(command, options, io.env) : lineCommands(io.env);
-  return { template, tagOf: tagsOf(settings, options) };
+  // The directories of --results tell jobs with one command apart.
+  const isTagged = settings.results === undefined && (settings.tag || settings.tagstring !== undefined);
+  const needsTags = isTagged && command.length > 0 && omitsArguments(template.placeholders, options);
+  return { template, tagOf: tagsOf(settings, options), needsTags };
 }
 
 function tagsOf({ tag, tagstring }: Settings, notation: Notation): Plan['tagOf'] {

@@ -208,7 +208,8 @@ export class Batch {
       if (directory === undefined || !hasResult) await output.print(jobOutput);
       else await persistResult(() => results?.save(directory, jobOutput.captures));
       records?.printed(job, jobOutput, hasResult ? directory : undefined);
-      if (hasResult) void this.#log({ ...job, ...attempt, outputBytes: jobOutput.captures[0]?.size ?? 0 });
+      const outputBytes = jobOutput.captures[0]?.size ?? 0;
+      if (hasResult) void this.#log({ ...job, ...attempt, command: job.logged, outputBytes });
     } catch (error) {
       this.#fail(error);
     } finally {

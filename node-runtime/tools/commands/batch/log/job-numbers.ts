@@ -15,8 +15,8 @@ export interface Numbering<Entry> {
   readonly logged: LoggedCommands;
   /** The name of the job log. */
   readonly file: string;
-  /** Whether the arguments tag a job's output, so that two jobs with one command cannot stand in for each other. */
-  readonly isTagged: boolean;
+  /** Two jobs with one command can have different tags, and the log does not have those. */
+  readonly lacksTags: boolean;
   /** Returns true if it has dealt with a logged job, which then need not be held. */
   skips(entry: Entry, seq: number): boolean;
 }
@@ -64,16 +64,16 @@ export async function* numbered<Entry extends Unnumbered>(
   yield* release();
 }
 
-function checkIsDistinct<Entry>(entry: Unnumbered, { logged, file, isTagged }: Numbering<Entry>): void {
-  if (isTagged && logged.includes(entry.commandFor))
+function checkIsDistinct<Entry>(entry: Unnumbered, { logged, file, lacksTags }: Numbering<Entry>): void {
+  if (lacksTags && logged.includes(entry.commandFor))
     throw new PlumpError('PLUMP_INPUT', `${file} does not tell which of several jobs with one command is the new one`, {
-      hint: 'use --results instead of a tag, or use every argument in the command',
+      hint: 'add the new job at the end of the batch, or use another job log',
     });
 }
 
 function missingJob<Entry>({ logged, file }: Numbering<Entry>, where: string): PlumpError {
   const message = `job ${logged.missing} in ${file} is not a job of this batch${where}`;
   return new PlumpError('PLUMP_INPUT', `${message}, so the command or an argument has changed`, {
-    hint: "keep the command and all earlier arguments, or remove the changed jobs' lines from the log; a table's cells keep their spaces only with --trim n",
+    hint: "keep the command, the tag and all earlier arguments, or remove the changed jobs' lines from the log; a table's cells keep their spaces only with --trim n",
   });
 }

@@ -83,9 +83,13 @@ export class CommandTemplate {
     for (this.#prefix = '_plumpos'; env[`${this.#prefix}1`] !== undefined; ) this.#prefix += '_';
   }
 
+  get placeholders(): readonly Placeholder[] {
+    return [...this.#placeholders.values()];
+  }
+
   /** The highest position that the command uses, as 3 for {3} or {-3}, or 0. */
   get highestPosition(): number {
-    return Math.max(0, ...[...this.#placeholders.values()].map(({ position }) => Math.abs(Number(position) || 0)));
+    return Math.max(0, ...this.placeholders.map(({ position }) => Math.abs(Number(position) || 0)));
   }
 
   /** The size of the command without arguments. */

@@ -12,6 +12,7 @@ export function lineCommands(env: Io['env']): Commands {
   const shell = (exportedFunctions(env).length === 0 && env['SHELL']) || textOf(shellOf(env));
   const text = ({ args }: JobInput) => args.join(' ');
   return {
+    placeholders: [],
     highestPosition: 0,
     baseBytes: 0,
     bytesFor: (args) => args.join(' ').length,

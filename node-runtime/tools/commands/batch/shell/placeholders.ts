@@ -83,6 +83,12 @@ export function markPlaceholders(
   return { marked: `${last}${separator}${mark(argumentOf('{}', undefined, undefined, notation))}`, placeholders };
 }
 
+/** Whether jobs with different arguments can have one command, because it lacks an argument or a part of one. */
+export function omitsArguments(placeholders: readonly Placeholder[], { maxPosition }: Notation): boolean {
+  const whole = new Set(placeholders.flatMap(({ text, position }) => (/[./]\}$/.test(text) ? [] : position)));
+  return !whole.has('all') && [...whole].filter((position) => Number(position) > 0).length < maxPosition;
+}
+
 /** Gives {seed} the case of the header's `Seed`, unless two columns fit, or single quotes may mean it for a program. */
 function withHeaderCase(command: string, names: readonly string[] = []): string {
   const folded = (name: string) => textOf(name).toLowerCase();

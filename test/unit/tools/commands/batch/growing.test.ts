@@ -42,7 +42,8 @@ test.serial('an edited command, a changed argument and a doubtful directory are 
   for (const [first, second, message] of [
     ['echo ::: a b', 'echo -n ::: a b c', /job 1 in log is not a job of this batch/],
     ['echo ::: a b', 'echo ::: new a c', /job 2 in log is not a job of this batch/],
-    ['--tag echo {1} ::: a b ::: 1', '--tag echo {1} ::: a b ::: 0 1', /which of several jobs/],
+    ['echo {1} ::: a b ::: 1', '--tag echo {1} ::: a b ::: 0 1', /which of several jobs/],
+    ['--tag echo {#} ::: a', 'echo {#} ::: a', /keep the command, the tag/],
     ['--results r echo {#} ::: b c', '--results r echo {#} ::: a b c', /job 1 has its results in r\/1\/b, but now/],
     ['--results r echo {#} ::: b', '--results r echo {#} ::: a b', /job 1 has its results in r\/1\/b, but now/],
   ]) {
@@ -57,6 +58,29 @@ test.serial('replicates with --results can grow, and go on after an interruption
   const grown = run('x a ::: 1 2 3');
   const seen = await lines(run('a ::: 1 2'), grown, drop(6), grown, 'cat r/1/*/2/*/stdout | xargs');
   t.is(seen.at(-1), 'a 1 a 2 a 6 x 3 x 4 x 5');
+});
+
+test.serial('tagged replicates can grow anywhere, and go on after an interruption', async (t) => {
+  for (const [option, command] of [
+    ['--tag', 'echo {#}'],
+    ['--tagstring {1}', "'echo $PARALLEL_SEQ; : {/}'"],
+  ]) {
+    const run = (list: string) => resume(`${option} ${command} ::: ${list}`);
+    const grown = run('0/x 1/x 2/x');
+    t.deepEqual(await lines(run('1/x 2/x'), grown, drop(3), grown, grown), ['1/x 1 2/x 2', '0/x 3', '0/x 3', '']);
+  }
+});
+
+test.serial('the log has a tag only if the command omits an argument, and a log without tags resumes', async (t) => {
+  const logged = (words: string) => `batch --joblog log ${words} ::: a ::: 1 >/dev/null; tail -n 1 log | cut -f 9`;
+  const forms = ['--tag echo {1}', '--tag echo {2} {1}', '--tag echo', 'echo {1}'];
+  t.deepEqual(await lines(...forms.map(logged), resume('--tag echo {1} ::: a ::: 1 2')), [
+    'echo a # tag: a 1',
+    'echo 1 a',
+    'echo a 1',
+    'echo a',
+    'a 2 a',
+  ]);
 });
 
 test.serial('a second batch is refused before it changes the log, and a job does not keep the lock', async (t) => {
