@@ -14,7 +14,7 @@ import { type OptionValues, readOptionValues } from './option-values.ts';
 import type { Job, Plan } from './pending-jobs.ts';
 import { PipeBlocks } from './input/pipe-blocks.ts';
 import { fittingJobs, type Place } from './place.ts';
-import { type JobInput, type Notation, omitsArguments } from './shell/placeholders.ts';
+import { type JobInput, type Notation, omitsArguments, usedNames } from './shell/placeholders.ts';
 import { tagTemplate } from './shell/tag-template.ts';
 
 export type Settings = Omit<BatchOptions, keyof OptionValues> & OptionValues;
@@ -73,6 +73,8 @@ export async function openBatch(request: BatchRequest, place: Place, io: Io): Pr
   const names = hasNames(settings) && input instanceof ArgumentLists ? await input.readHeaders() : undefined;
   io.signal.throwIfAborted();
   const { template, tagOf, needsTags } = templatesOf(request, settings, names, io);
+  if (input instanceof ArgumentLists && request.reading !== undefined && request.command.length > 0)
+    input.suspectTitles(usedNames(template.placeholders, names));
   const spreadOver = settings.multiple
     ? (request.spreadOver ?? settings.jobs?.(fittingJobs(place)) ?? fittingJobs(place, settings.cores))
     : undefined;

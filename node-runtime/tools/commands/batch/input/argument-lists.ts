@@ -103,6 +103,11 @@ export class ArgumentLists implements Disposable {
     return headers.every((names) => names !== undefined) ? headers.flat() : undefined;
   }
 
+  /** Makes `rows` look for a title in each list from whose header the command uses no name. */
+  suspectTitles(usedNames: readonly string[]): void {
+    for (const list of this.#groups.flat()) list.suspectTitle(usedNames);
+  }
+
   /**
    * Yields the cells of each combination, as byte strings.
    * @throws PlumpError PLUMP_INPUT if a position is missing, or a row of another width would shift it
@@ -161,6 +166,7 @@ async function* pairedRows(group: readonly ColumnReader[], hasFixedWidth: boolea
 
 /** @param ended the index of the first list that has no row left */
 async function checkEnds(group: readonly ColumnReader[], ended: number): Promise<undefined> {
+  for (const list of group) list.checkTitle();
   if (group[ended]?.endsBlank !== true || group.length === 1) return;
   for (const list of group.slice(ended + 1)) if ((await list.next()) === undefined) return;
   group[ended].checkEnd();

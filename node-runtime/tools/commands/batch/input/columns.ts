@@ -1,6 +1,7 @@
 // Reads the rows of one list, without the blank ones, and checks them against its header.
 import { PlumpError } from '../../../../common/base/errors.ts';
 import { type ColumnOptions, isBlank, type Lines, type Row, RowParser, trimmed } from './row-parser.ts';
+import { TitleCheck } from './title-check.ts';
 
 export const TITLE_HINT = 'the header must be the first line, so remove a title above it';
 
@@ -20,6 +21,7 @@ export class ColumnReader {
   #ahead: { readonly row: Row; readonly blank: Row; blanks: number } | undefined;
   #rowsRead = 0;
   #blankEnd: Row | undefined;
+  #titleCheck: TitleCheck | undefined;
 
   constructor(lines: Lines, options: ColumnOptions, kind: ListKind) {
     this.#lines = lines;
@@ -46,6 +48,17 @@ export class ColumnReader {
     return cells;
   }
 
+  /** The header of a file could be a title, unless the command uses one of its names. */
+  suspectTitle(usedNames: readonly string[]): void {
+    const header = this.#kind.isText ? this.#header : undefined;
+    if (header?.cells.some((name) => usedNames.includes(name)) === false) this.#titleCheck = new TitleCheck(header);
+  }
+
+  /** Call it when no further row is needed. @throws PlumpError PLUMP_INPUT if the header may be a title */
+  checkTitle(): void {
+    this.#titleCheck?.end();
+  }
+
   /** @throws PlumpError PLUMP_INPUT if the row is malformed or does not fit the header */
   async next(): Promise<Row | undefined> {
     const row = await this.#nextRow();
@@ -58,6 +71,7 @@ export class ColumnReader {
       throw widthError(row, `the header at ${header.location} has one name`, TITLE_HINT);
     if (cells.length < named || !cells.slice(header.cells.length).every(isBlank))
       throw widthError(row, `the header has ${header.cells.length}`);
+    this.#titleCheck?.add(row);
     return { ...row, cells: header.cells.map((_, at) => cells[at] ?? '') };
   }
 

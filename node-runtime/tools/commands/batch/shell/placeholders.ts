@@ -89,6 +89,14 @@ export function omitsArguments(placeholders: readonly Placeholder[], { maxPositi
   return !whole.has('all') && [...whole].filter((position) => Number(position) > 0).length < maxPosition;
 }
 
+/** Returns the names from the header that the placeholders spell out. */
+export function usedNames(placeholders: readonly Placeholder[], names: readonly string[] = []): string[] {
+  return placeholders.flatMap(({ text, position }) => {
+    const name = names[Number(position) - 1];
+    return name && text.startsWith(`{${name}`) ? name : [];
+  });
+}
+
 /** Gives {seed} the case of the header's `Seed`, unless two columns fit, or single quotes may mean it for a program. */
 function withHeaderCase(command: string, names: readonly string[] = []): string {
   const folded = (name: string) => textOf(name).toLowerCase();
