@@ -27,7 +27,12 @@ const OWN_QUERY = new RegExp(
   'g',
 );
 /** An assignment of PATH that is a command of its own. An indented one may belong to a branch or a subshell. */
-const PATH_ASSIGNMENT = /^(?:export\s+)?PATH=((?:"[^"]*"|'[^']*'|[^\s;"'])*)\s*(?:;|$)/;
+const PATH_ASSIGNMENT = /^(?:export\s+)?PATH=((?:"[^"]*"|'[^']*'|[^\s;"'])*)\s*$/;
+/** What stands before the command of a branch, a loop or a function. */
+const BRANCH_START = /^\s*(?:(?:then|else|do|\{|(?:case \S+ in )?[^\s(]+\)|\w+\(\))\s+)*/;
+const SOURCED = /^(?:\.|source)\s+(\S+)/;
+/** `2>&1` counts only after another redirection, because stderr otherwise stays in the log. */
+const ERROR_REDIRECTION = /\b2>(?!&1)|&>|>&\s*[^\s\d]|>.*\b2>&1|2>&1\s*\||\|&|\$\(.*2>&1/;
 const ACTIONS = ['srun', 'sbatch'];
 const BARE_ACTION = new RegExp(String.raw`(?<![\w/.-])(?:${ACTIONS.join('|')})(?![\w.-])`);
 /** These search PATH themselves, so the function with which bash finds Slurm's commands does not help. */
@@ -50,26 +55,66 @@ export function queriesJobs(script: string): boolean {
   return lines.some((line) => calls(line.replace(OWN_QUERY, 'true '), QUERIES));
 }
 
+export interface JobFileContext {
+  /** The job's stderr is /dev/null. */
+  readonly discardsErrors: boolean;
+  /** Returns the text of the file that a word names, if that is known. */
+  readonly read: (word: string) => string | undefined;
+}
+
 /**
  * Returns the number of a line that replaces PATH, if a later one would then not find srun or sbatch. The script would go
- * on without that work, and a redirection can hide the error.
+ * on without that work. A branch may not be taken, so it counts only if the log may lack the error, as does a sourced file.
  */
-export function hidingLine(script: string): number | undefined {
+export function hidingLine(script: string, context?: JobFileContext): number | undefined {
   // A script that looks for the command has a way to do without it.
   if (!SHELL_SCRIPT.test(script) || /\b(?:command -v|which|type) (?:srun|sbatch)\b/.test(script)) return undefined;
   const isBash = /^#!.*\bbash\b/.test(script);
   const needsPath = (part: string) =>
     calls(part, ACTIONS) && BARE_ACTION.test(isBash ? (SEARCHES_PATH.exec(part)?.[0] ?? '') : part);
-  let replacing: number | undefined;
-  for (const [index, line] of codeLines(ownLines(script).join('\n')).entries()) {
-    const value = PATH_ASSIGNMENT.exec(line)?.[1];
-    // A variable that is a whole element may hold the earlier value.
-    if (value !== undefined && /slurm/i.test(value)) replacing = undefined;
-    else if (value !== undefined && !/\$\{?PATH\b/.test(value))
-      replacing = /PATH|(?:^|:)"?\$[{\w}]+"?(?::|$)/i.test(value) ? undefined : index + 1;
-    if (replacing !== undefined && line.split(/[;&|]/).some(needsPath)) return replacing;
+  const lines = codeLines(ownLines(script).join('\n'));
+  const search = (replaces: (part: string, at: number) => boolean | undefined) => {
+    let replacing: number | undefined;
+    for (const [index, line] of lines.entries())
+      for (const [at, part] of line.split(/[;&|]/).entries()) {
+        const isReplaced = replaces(part, at);
+        if (isReplaced !== undefined) replacing = isReplaced ? index + 1 : undefined;
+        if (replacing !== undefined && needsPath(part)) return replacing;
+      }
+    return undefined;
+  };
+  const certain = search((part, at) => (at === 0 ? replacesPath(part) : undefined));
+  const hidesErrors = context?.discardsErrors === true || lines.some((line) => ERROR_REDIRECTION.test(line));
+  if (certain !== undefined || !hidesErrors) return certain;
+  return search((part) => {
+    const command = part.replace(BRANCH_START, '');
+    const word = SOURCED.exec(command)?.[1];
+    return word === undefined ? replacesPath(command) : fileReplacesPath(word, context, new Set()) || undefined;
+  });
+}
+
+/** Returns false if the command may bring Slurm's commands back, and undefined if it changes nothing about them. */
+function replacesPath(command: string): boolean | undefined {
+  const value = PATH_ASSIGNMENT.exec(command)?.[1];
+  if (value === undefined) return undefined;
+  if (/slurm/i.test(value)) return false;
+  // A variable that is a whole element may hold the earlier value.
+  return /\$\{?PATH\b/.test(value) ? undefined : !/PATH|(?:^|:)"?\$[{\w}]+"?(?::|$)/i.test(value);
+}
+
+/** A file that cannot be read may restore PATH, as one in /etc/profile.d does. Returns false for it. */
+function fileReplacesPath(word: string, context: JobFileContext | undefined, seen: Set<string>): boolean | undefined {
+  if (seen.has(word)) return undefined;
+  seen.add(word);
+  const text = context?.read(word);
+  if (text === undefined) return false;
+  let isReplaced: boolean | undefined;
+  for (const part of codeLines(ownLines(text).join('\n')).flatMap((line) => line.split(/[;&|]/))) {
+    const command = part.replace(BRANCH_START, '');
+    const inner = SOURCED.exec(command)?.[1];
+    isReplaced = (inner === undefined ? replacesPath(command) : fileReplacesPath(inner, context, seen)) ?? isReplaced;
   }
-  return undefined;
+  return isReplaced;
 }
 
 /** Returns the lines of a script. Those of here-documents are blank, because they often make up another job file. */

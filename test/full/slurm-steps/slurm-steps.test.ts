@@ -116,6 +116,13 @@ test.serial('srun is found without any PATH, starts 512 tasks, and is not hidden
     await sh.until(resultOf(await submit(`#!/bin/${script}`, '-w n1')), 'FAILED|1:0');
     t.regex(await sh('tail -n 1 log'), /counts as FAILED.*srun was not found.*add :\$PATH/);
   }
+  for (const [script, options] of [
+    ['. "$SLURM_SUBMIT_DIR"/site.sh\nsrun true 2>/dev/null', ''],
+    ['. ./site.sh\nsrun true', '-e /dev/null'],
+  ])
+    await t.throwsAsync(submit(`#!/bin/sh\n${script}\necho end`, options), { message: /line 2 .* sources a file/ });
+  const profile = '#!/bin/sh\n. /etc/profile\nsrun echo step 2>/dev/null';
+  await sh.until(resultOf(await submit(profile)), 'COMPLETED|0:0');
   await sh.until(resultOf(await submit('#!/bin/sh\nPATH=/usr/bin:/bin ls\nsrun true')), 'COMPLETED|0:0');
 });
 

@@ -32,6 +32,7 @@ import {
   unreadDirectives,
 } from './sbatch-options.ts';
 import { defineSlurmCommand } from './slurm-command.ts';
+import { sourcedFile } from './sourced-file.ts';
 import { reachStore } from './store-in-job.ts';
 import { type Definition, type JobLaunch, readTasks, troubleOf } from './tasks.ts';
 import { IGNORED_OPTIONS } from './unused-options.ts';
@@ -72,15 +73,21 @@ async function readJob({ given, words: [name, ...args] }: Arguments<typeof SBATC
   const options = mergeOptions(header, io.env, given);
   if (given.wrap === undefined && options.wrap !== undefined) throw usage('--wrap belongs on the command line');
   checkForeignDirectives(header, options);
-  const hiding = hidingLine(script.text);
-  if (hiding !== undefined)
-    throw usage(`line ${hiding} of the script replaces PATH, so srun and sbatch would not be found; add :$PATH to it`);
+  const cwd = path.resolve(io.cwd, options.chdir ?? '');
+  const files = filesOf(options);
   checkIsText([
     io.cwd,
     ...args,
     ...Object.entries<string>(options).flatMap(([key, value]) => (key === 'comment' ? [] : value)),
   ]);
   const own = ownSurroundings();
+  const env = exportedVariables(own.env, options.export);
+  const read = (word: string) => sourcedFile(word, cwd, { ...env, PWD: cwd, SLURM_SUBMIT_DIR: io.cwd });
+  const hiding = hidingLine(script.text, { discardsErrors: files.error === '/dev/null', read });
+  if (hiding !== undefined)
+    throw usage(
+      `line ${hiding} of the script replaces PATH or sources a file that does, so srun and sbatch would not be found; add :$PATH to that assignment`,
+    );
   return {
     script,
     args,
@@ -92,12 +99,12 @@ async function readJob({ given, words: [name, ...args] }: Arguments<typeof SBATC
     array: options.array === undefined ? undefined : parseArray(options.array),
     dependency: parseDependency(options.dependency ?? ''),
     begin: options.begin === undefined ? undefined : parseBegin(options.begin),
-    files: filesOf(options),
+    files,
     cancelsIfBlocked: isChosen(options, 'kill-on-invalid-dep', 'yes', 'no'),
-    cwd: path.resolve(io.cwd, options.chdir ?? ''),
+    cwd,
     umask: own.umask,
     env: {
-      ...exportedVariables(own.env, options.export),
+      ...env,
       ...(hasOwnSize(options, given) && { [C_CONSTANTS.SLURM_OWN_SIZE_VARIABLE]: '1' }),
     },
   };

@@ -112,3 +112,30 @@ test('a line that replaces PATH is named only if a later one would miss srun or 
   ] as const)
     t.is(hidingLine(`#!/bin/${shell}\n${lines}\n`), expected, lines);
 });
+
+test('a branch or a sourced file that replaces PATH counts only if the error may be hidden', (t) => {
+  const files: Readonly<Record<string, string>> = {
+    site: 'if true; then\n  export PATH=/usr/bin\nfi',
+    outer: '. site\nPATH=/opt/bin:$PATH',
+    profile: 'PATH=/usr/bin\nfor i in *.sh; do . $i; done',
+    venv: 'OLD_PATH=$PATH\nleave() {\n  PATH="$OLD_PATH"\n}\nPATH="$VENV/bin:$PATH"\n. venv',
+  };
+  const lineIn = (lines: string, discardsErrors = false) =>
+    hidingLine(`#!/bin/sh\n${lines}\n`, { discardsErrors, read: (word) => files[word] });
+  for (const line of [
+    'if [ -d /opt ]; then PATH=/opt; fi',
+    '  export PATH=/opt',
+    '[ -d /opt ] && PATH=/opt',
+    'case $site in a) PATH=/opt;; esac',
+    '. site',
+    'source outer; . venv',
+  ]) {
+    for (const call of ['srun a 2>/dev/null', 'srun a >out 2>&1', 'exec 2>errors; sbatch a', 'srun a 2>&1 | tail'])
+      t.is(lineIn(`${line}\n${call}`), 2, `${line} ${call}`);
+    t.is(lineIn(`${line}\nsrun a`, true), 2, line);
+    for (const call of ['srun a >out', 'srun a 2>&1', 'PATH=$PLUMPOS_SLURM_BIN:$PATH; srun a 2>/dev/null'])
+      t.is(lineIn(`${line}\n${call}`), undefined, `${line} ${call}`);
+  }
+  for (const line of ['. profile', '. venv', '. unknown', '(PATH=/opt; ls)', 'true && PATH=/opt ls'])
+    t.is(lineIn(`${line}\nsrun a 2>/dev/null`), undefined, line);
+});
