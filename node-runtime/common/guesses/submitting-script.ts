@@ -26,6 +26,8 @@ const OWN_QUERY = new RegExp(
   String.raw`\b(?:${QUERIES.join('|')})\b[^;&|]*?${OWN_ID.source}|\bscontrol\s+(?:-\w+\s+)?(?:update|show\s+(?:host|conf|node|part))`,
   'g',
 );
+/** The fields for which a job asks about itself, and which nobody needs to count jobs. */
+const OWN_FIELD = /%[-.\d]*[elLM]|time|elapsed|rss/i;
 /** An assignment of PATH that is a command of its own. An indented one may belong to a branch or a subshell. */
 const PATH_ASSIGNMENT = /^(?:export\s+)?PATH=((?:"[^"]*"|'[^']*'|[^\s;"'])*)\s*$/;
 /** What stands before the command of a branch, a loop or a function. */
@@ -53,6 +55,24 @@ export function queriesJobs(script: string): boolean {
   const others = shellCalls(script).filter(({ args }) => !args.some(({ text }) => OWN_ID.test(text)));
   const lines = [...others.map(lineOf), ...codeLines(script.replaceAll('\\\n', ' '))];
   return lines.some((line) => calls(line.replace(OWN_QUERY, 'true '), QUERIES));
+}
+
+/**
+ * The id of an array's first task is also the array's. Returns whether a query with that id may mean the array, so that
+ * a line about the task alone would end a wait too early.
+ */
+export function asksAboutArray(script: string, command: string, args: readonly string[]): boolean {
+  const lines = codeLines(script.replaceAll('\\\n', ' ').replaceAll(/["']/g, ''));
+  const options = args.flatMap((arg) => (/^-|%/.test(arg) ? arg.replace(/(?<=^-\w*j|^--jobs?=)\d.*/, '') : []));
+  const fitting = lines
+    .flatMap((line) => line.split(/;|&&|\|\|| \| /))
+    .filter((part) => part.includes(command) && options.every((option) => part.includes(option)));
+  if (fitting.some((part) => /SLURM_ARRAY_JOB_ID\b(?!\}?_)/.test(part))) return true;
+  if (fitting.some((part) => /SLURM_JOB_?ID/.test(part))) return false;
+  // The call is in another file. Libraries read their job's settings with scontrol.
+  return (
+    command !== 'scontrol' && (args.some((arg) => /^(?:-h?r|--array$)/.test(arg)) || !OWN_FIELD.test(args.join(' ')))
+  );
 }
 
 export interface JobFileContext {

@@ -187,11 +187,15 @@ test.serial('an unanswered query fails a job wherever it is called, unless it is
     await sh.until(resultOf(await submit(`#!/bin/sh\n./count ${args}`, `-w ${host}`)), 'FAILED|1:0');
     t.regex(await sh('tail -n 1 log'), /counts as FAILED.*squeue: /);
   }
-  const array = await submit('#!/bin/sh\n./count -r -j $SLURM_ARRAY_JOB_ID', '-w n1 --array=1');
-  await sh.until(resultOf(array), 'FAILED|1:0');
+  for (const query of ['./count -r -j', './count -o %i -j', 'sacct -n -j', 'scontrol show job']) {
+    const array = await submit(`#!/bin/sh\n${query} $SLURM_ARRAY_JOB_ID; true`, '-w n1 --array=1');
+    await sh.until(resultOf(array), 'FAILED|1:0');
+  }
   const own = '#!/bin/sh\nsacct -j $SLURM_JOB_ID 2>/dev/null; squeue -h -j $SLURM_JOB_ID -o "%T %l"';
-  await sh.until(resultOf(await submit(own, '-w n1 -t 5')), 'COMPLETED|0:0');
-  t.is(await sh('cat log'), 'RUNNING 5:00');
+  for (const array of ['', '--array=1']) {
+    await sh.until(resultOf(await submit(own, `-w n1 -t 5 ${array}`)), 'COMPLETED|0:0');
+    t.is(await sh('cat log'), 'RUNNING 5:00');
+  }
 });
 
 test.serial('a job fails if it calls the module function that --export has dropped', async (t) => {

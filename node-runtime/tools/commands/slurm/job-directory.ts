@@ -11,6 +11,7 @@ import {
   writeSync,
 } from 'node:fs';
 import path from 'node:path';
+import { asksAboutArray } from '../../../common/guesses/submitting-script.ts';
 import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 import { PATHS } from '../../../common/model/paths.ts';
 import { readText } from '../../../system/linux/files/read-text.ts';
@@ -99,14 +100,11 @@ export function isOwnId(own: Task, id: string | undefined): boolean {
   return id === `${own.id}` || id === idText(own);
 }
 
-/**
- * The id of an array's first task is also that of the array. Returns whether squeue's options show that the caller
- * counts the lines, which only home can give for the whole array.
- */
-export function countsOwnArray(given: Readonly<Record<string, string | undefined>>): boolean {
+/** Whether the call has the id of the array's first task around this process, and may mean the whole array by it. */
+export function meansOwnArray(command: string, id: string | undefined, args: readonly string[]): boolean {
   const own = ownDescription();
-  const counts = 'array' in given || ('noheader' in given && !('format' in given || 'Format' in given));
-  return counts && own !== undefined && own.arrayIndex !== null && given['jobs'] === `${own.number}`;
+  if (own === undefined || own.arrayIndex === null || own.id !== own.number || id !== `${own.id}`) return false;
+  return asksAboutArray(readIn(userSpool(), `job${own.id}`, MAX_TEXT_BYTES).toString(), command, args);
 }
 
 /** A command may have lost the job's variables, as under `env -i`, while a process above it still has them. */

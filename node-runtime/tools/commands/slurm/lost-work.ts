@@ -2,7 +2,7 @@
 import { PlumpError } from '../../../common/base/errors.ts';
 import type { OptionTable } from '../../../common/cli/options.ts';
 import type { Arguments } from './getopt.ts';
-import { countsOwnArray, isOwnId, ownDescription } from './job-directory.ts';
+import { isOwnId, meansOwnArray, ownDescription } from './job-directory.ts';
 
 interface Call {
   readonly name: string;
@@ -20,14 +20,14 @@ export function losesWork({ name, args, parsed }: Call, error: unknown): boolean
   // An unknown job is an answer, on which a loop may rightly end. What scontrol lacks tells nothing about jobs.
   const isUsage = parsed !== undefined && error instanceof PlumpError && error.code === 'PLUMP_USAGE';
   if (isUsage && (name === 'scontrol' || error.message.startsWith('Invalid job id'))) return false;
-  return !namesOnlyOwnJob(args) || (name === 'squeue' && countsOwnArray(parsed?.given ?? {}));
+  return !namesOnlyOwnJob(name, args);
 }
 
 /** A job cannot wait for itself, so such a query only reports, as a last `sacct -j $SLURM_JOB_ID` does. */
-function namesOnlyOwnJob(args: readonly string[]): boolean {
+function namesOnlyOwnJob(name: string, args: readonly string[]): boolean {
   const own = ownDescription();
   const ids = args
     .flatMap((arg) => arg.split(/^-\w*j|[=,]/))
     .flatMap((word) => /^\d[\d_]*(?=$|\.|\[)/.exec(word) ?? []);
-  return own !== undefined && ids.length > 0 && ids.every((id) => isOwnId(own, id));
+  return own !== undefined && ids.length > 0 && ids.every((id) => isOwnId(own, id) && !meansOwnArray(name, id, args));
 }

@@ -33,7 +33,7 @@ export async function runSlurmCommand(name: (typeof SLURM_COMMANDS)[number], arg
       io.out(`${[`Usage: ${name} [OPTIONS] ${command.words}`.trimEnd(), '', ...optionLines(table)].join('\n')}\n`);
     else if (parsed.given.version !== undefined)
       io.out(`slurm ${C_CONSTANTS.SLURM_VERSION} (the commands of PlumpOS ${VERSION})\n`);
-    else return await command.run(parsed, io);
+    else return await command.run(parsed, io, args);
     return EXIT.done;
   } catch (error) {
     // A signal only ends the command, as when `timeout` ends the wait of sbatch.

@@ -7,6 +7,7 @@ import { MAX_ARRAY_JOBS } from '../../../common/model/job/submission.ts';
 import { filePath } from './file-pattern.ts';
 import { usage } from './getopt.ts';
 import { expandHostList } from './host-list.ts';
+import { meansOwnArray } from './job-directory.ts';
 import { defineSlurmCommand } from './slurm-command.ts';
 import { existingStore } from './store-in-job.ts';
 import { idsOf, tasksOfIds } from './task-filter.ts';
@@ -31,7 +32,7 @@ export const scontrol = defineSlurmCommand({
     all: { type: 'flag', short: 'a', help: 'ignored' },
     clusters: { type: 'string', short: 'M', help: 'ignored' },
   },
-  async run({ given, words: [verb = '', ...words] }, io) {
+  async run({ given, words: [verb = '', ...words] }, io, typed) {
     const [entity = '', value] = words.length === 1 ? (words[0] ?? '').split('=') : words;
     const shows = (name: string, minLength: number) =>
       verb.toLowerCase() === 'show' && entity.length >= minLength && name.startsWith(entity.toLowerCase());
@@ -39,7 +40,7 @@ export const scontrol = defineSlurmCommand({
     if (action !== undefined) await steerTasks(action, words);
     else if (shows('jobs', 1) || shows('jobid', 4)) {
       const separator = given.oneliner === undefined ? '\n   ' : ' ';
-      const texts = (await findJobs(value, io)).map((line) => describe(line).join(separator));
+      const texts = (await findJobs(value, typed, io)).map((line) => describe(line).join(separator));
       io.out(`${texts.join(given.oneliner === undefined ? '\n\n' : '\n') || 'No jobs in the system'}\n`);
     } else if (shows('hostnames', 5)) io.out(linesText(hostNames(value ?? io.env['SLURM_JOB_NODELIST'])));
     else if (shows('config', 3))
@@ -63,9 +64,9 @@ function hostNames(list: string | undefined): string[] {
   return expandHostList(list);
 }
 
-async function findJobs(id: string | undefined, { env }: Io): Promise<Line[]> {
+async function findJobs(id: string | undefined, typed: readonly string[], { env }: Io): Promise<Line[]> {
   // A job needs no store to ask about itself, so this works on any host and does not keep it at home.
-  const own = ownLine(id, env);
+  const own = meansOwnArray('scontrol', id, typed) ? undefined : ownLine(id, env);
   if (own !== undefined) return [own];
   using store = await existingStore();
   const since = Date.now() - ENDED_MS;

@@ -10,8 +10,8 @@ export interface SlurmCommand<T extends OptionTable = OptionTable> {
   readonly words: string;
   readonly options: T;
   readonly stopAtWord?: boolean;
-  /** Returns the exit status. */
-  run(args: Arguments<T>, io: Io): Promise<number>;
+  /** Returns the exit status. @param typed the words from which `args` were parsed */
+  run(args: Arguments<T>, io: Io, typed: readonly string[]): Promise<number>;
 }
 
 export function defineSlurmCommand<const T extends OptionTable>(command: SlurmCommand<T>): SlurmCommand {

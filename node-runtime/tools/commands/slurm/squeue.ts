@@ -5,7 +5,7 @@ import { usage } from './getopt.ts';
 import { defineSlurmCommand } from './slurm-command.ts';
 import { existingStore } from './store-in-job.ts';
 import { idsOf, taskFilter, tasksOfIds } from './task-filter.ts';
-import { countsOwnArray } from './job-directory.ts';
+import { meansOwnArray } from './job-directory.ts';
 import { ENDED_MS, endOf, type Line, linesOf, memoryText, ownLine, spanText, timeText } from './task-lines.ts';
 import { PARTITION, readTasks, STATES } from './tasks.ts';
 import { ADVICE_FILE } from '../batch/stored-advice.ts';
@@ -89,13 +89,13 @@ export const squeue = defineSlurmCommand({
     start: { type: 'flag', help: 'show the pending jobs, with the time of their --begin' },
     'only-job-state': { type: 'flag', help: 'show only the id and the state' },
   },
-  async run({ given, words }, io) {
+  async run({ given, words }, io, typed) {
     if (words.length > 0) throw usage(`Unrecognized option: ${words[0]}`);
     const [, chosen] = Object.entries(FORMATS).find(([option]) => option in given) ?? [];
     const letters = given.format ?? chosen ?? (io.env['SQUEUE_FORMAT'] || DEFAULT_FORMAT);
     const format = given.Format === undefined ? letterFormat(FIELDS, letters) : nameFormat(FIELDS, given.Format);
     const isWanted = taskFilter({ ...given, states: given.states ?? (given.start === undefined ? 'PD,R,CG' : 'PD') });
-    const own = countsOwnArray(given) ? undefined : ownLine(given.jobs, io.env);
+    const own = meansOwnArray('squeue', given.jobs, typed) ? undefined : ownLine(given.jobs, io.env);
     // Away from home, a job still knows itself.
     using store = await existingStore().catch((error: unknown) => {
       if (own === undefined) throw error;

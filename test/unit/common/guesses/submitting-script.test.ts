@@ -1,5 +1,5 @@
 import test from 'ava';
-import { hidingLine, queriesJobs, submitsJobs } from '#runtime/common/guesses/submitting-script.ts';
+import { asksAboutArray, hidingLine, queriesJobs, submitsJobs } from '#runtime/common/guesses/submitting-script.ts';
 
 test('a line that starts sbatch or a workflow driver counts', (t) => {
   for (const line of [
@@ -138,4 +138,26 @@ test('a branch or a sourced file that replaces PATH counts only if the error may
   }
   for (const line of ['. profile', '. venv', '. unknown', '(PATH=/opt; ls)', 'true && PATH=/opt ls'])
     t.is(lineIn(`${line}\nsrun a 2>/dev/null`), undefined, line);
+});
+
+test("the id of an array's first task means the task only if the job file or the fields show that", (t) => {
+  const own = 'squeue -h -j "$SLURM_JOB_ID" -o "%T|%N"; sacct -j$SLURM_JOB_ID; scontrol show job $SLURM_JOB_ID';
+  for (const [script, call, expected] of [
+    ['./count', 'squeue -h -j 7 -o %i', true],
+    ['./count', 'squeue -j 7', true],
+    ['./count', 'squeue -h -r -j 7 -o %M', true],
+    ['./count', 'sacct -nX -j 7 -o state', true],
+    [`${own}; ./count`, 'squeue -h -j 7 -o %i', true],
+    ['squeue -h -o %L \\\n -j ${SLURM_ARRAY_JOB_ID} | wc -l', 'squeue -h -o %L -j 7', true],
+    ['scontrol show job $SLURM_ARRAY_JOB_ID', 'scontrol show job 7', true],
+    [own, 'squeue -h -j 7 -o %T|%N', false],
+    [own, 'sacct -j7', false],
+    [own, 'scontrol show job 7', false],
+    ['./sim', 'squeue -h -j 7 -o %L', false],
+    ['./sim', 'sacct -j 7 --format=MaxRSS', false],
+    ['./sim', 'scontrol show job 7', false],
+  ] as const) {
+    const [command = '', ...args] = call.split(' ');
+    t.is(asksAboutArray(`#!/bin/sh\n${script}\n`, command, args), expected, `${script}: ${call}`);
+  }
 });
