@@ -29,14 +29,15 @@ const OWN_QUERY = new RegExp(
 /** The fields for which a job asks about itself, and which nobody needs to count jobs. */
 const OWN_FIELD = /%[-.\d]*[elLM]|time|elapsed|rss/i;
 /** An assignment of PATH that is a command of its own. An indented one may belong to a branch or a subshell. */
-const PATH_ASSIGNMENT = /^(?:export\s+)?PATH=((?:"[^"]*"|'[^']*'|[^\s;"'])*)\s*$/;
+const PATH_ASSIGNMENT = /^(?:export\s+(?:\S+\s+)*?)?PATH=((?:"[^"]*"|'[^']*'|[^\s;"'])*)(?:\s+\w+=\S*)*\s*$/;
+/** A search for the command whose result is used, so that the script has a way to do without it. */
+const LOOKUP = /^(?!\s*(?:command -v|which|type)[\w ]*$).*\b(?:command -v|which|type) (?:srun|sbatch)\b/m;
 /** What stands before the command of a branch, a loop or a function. */
 const BRANCH_START = /^\s*(?:(?:then|else|do|\{|(?:case \S+ in )?[^\s(]+\)|\w+\(\))\s+)*/;
 const SOURCED = /^(?:\.|source)\s+(\S+)/;
 /** `2>&1` counts only after another redirection, because stderr otherwise stays in the log. */
 const ERROR_REDIRECTION = /\b2>(?!&1)|&>|>&\s*[^\s\d]|>.*\b2>&1|2>&1\s*\||\|&|\$\(.*2>&1/;
 const ACTIONS = ['srun', 'sbatch'];
-const BARE_ACTION = new RegExp(String.raw`(?<![\w/.-])(?:${ACTIONS.join('|')})(?![\w.-])`);
 /** These search PATH themselves, so the function with which bash finds Slurm's commands does not help. */
 const SEARCHES_PATH = /(?:^|[\s(`])(?:exec|env|nohup|nice|timeout|xargs|sh -c)\s.*/;
 const HERE_DOCUMENT = /(?<!<)<<-?[ \t]*["'\\]?([A-Za-z_]\w*)/;
@@ -83,17 +84,17 @@ export interface JobFileContext {
 }
 
 /**
- * Returns the number of a line that replaces PATH, if a later one would then not find srun or sbatch. The script would go
- * on without that work. A branch may not be taken, so it counts only if the log may lack the error, as does a sourced file.
+ * Returns the number of a line that replaces PATH, if a later one would then miss a command of Slurm. The script would go
+ * on without that work. Branches, sourced files, scancel and queries count only if the log may lack the error.
  */
 export function hidingLine(script: string, context?: JobFileContext): number | undefined {
-  // A script that looks for the command has a way to do without it.
-  if (!SHELL_SCRIPT.test(script) || /\b(?:command -v|which|type) (?:srun|sbatch)\b/.test(script)) return undefined;
+  if (!SHELL_SCRIPT.test(script) || LOOKUP.test(script)) return undefined;
   const isBash = /^#!.*\bbash\b/.test(script);
-  const needsPath = (part: string) =>
-    calls(part, ACTIONS) && BARE_ACTION.test(isBash ? (SEARCHES_PATH.exec(part)?.[0] ?? '') : part);
   const lines = codeLines(ownLines(script).join('\n'));
-  const search = (replaces: (part: string, at: number) => boolean | undefined) => {
+  const search = (names: readonly string[], replaces: (part: string, at: number) => boolean | undefined) => {
+    const bare = new RegExp(String.raw`(?<![\w/.-])(?:${names.join('|')})(?![\w.-])`);
+    const needsPath = (part: string) =>
+      calls(part, names) && bare.test(isBash ? (SEARCHES_PATH.exec(part)?.[0] ?? '') : part);
     let replacing: number | undefined;
     for (const [index, line] of lines.entries())
       for (const [at, part] of line.split(/[;&|]/).entries()) {
@@ -103,10 +104,10 @@ export function hidingLine(script: string, context?: JobFileContext): number | u
       }
     return undefined;
   };
-  const certain = search((part, at) => (at === 0 ? replacesPath(part) : undefined));
+  const certain = search(ACTIONS, (part, at) => (at === 0 ? replacesPath(part) : undefined));
   const hidesErrors = context?.discardsErrors === true || lines.some((line) => ERROR_REDIRECTION.test(line));
   if (certain !== undefined || !hidesErrors) return certain;
-  return search((part) => {
+  return search([...ACTIONS, 'scancel', ...(queriesJobs(script) ? QUERIES : [])], (part) => {
     const command = part.replace(BRANCH_START, '');
     const word = SOURCED.exec(command)?.[1];
     return word === undefined ? replacesPath(command) : fileReplacesPath(word, context, new Set()) || undefined;
@@ -119,7 +120,7 @@ function replacesPath(command: string): boolean | undefined {
   if (value === undefined) return undefined;
   if (/slurm/i.test(value)) return false;
   // A variable that is a whole element may hold the earlier value.
-  return /\$\{?PATH\b/.test(value) ? undefined : !/PATH|(?:^|:)"?\$[{\w}]+"?(?::|$)/i.test(value);
+  return /\$\{?PATH\b/.test(value) ? undefined : !/\$[^:/]*PATH(?!\w*\}?\/)|(?:^|:)"?\$[{\w}]+"?(?::|$)/i.test(value);
 }
 
 /** A file that cannot be read may restore PATH, as one in /etc/profile.d does. Returns false for it. */

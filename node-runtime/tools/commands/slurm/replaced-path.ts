@@ -66,7 +66,8 @@ export async function missedCommand(log: Log, script: string, needs: Needs = {})
   const lines = text.split('\n').filter((line) => line.length <= MAX_LINE_LENGTH);
   if (needs.lacksModule === true && ofScript.some((line) => /^\d+: module: not found$/.test(line))) return NO_MODULE;
   const needed = needs.asksAboutJobs === true ? [...ACTIONS, ...QUERIES] : ACTIONS;
-  const match = firstMatch(ofScript, [NOT_FOUND], needed) ?? firstMatch(lines, NOT_STARTED, needed);
+  // The job file does not show whether another program waits with squeue.
+  const match = firstMatch(ofScript, [NOT_FOUND], needed) ?? firstMatch(lines, NOT_STARTED, [...needed, 'squeue']);
   return match && `${match[1]} was not found; call it as ${match[2]}, and add :$PATH where the script replaces PATH`;
 }
 

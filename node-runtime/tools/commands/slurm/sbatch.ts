@@ -86,7 +86,7 @@ async function readJob({ given, words: [name, ...args] }: Arguments<typeof SBATC
   const hiding = hidingLine(script.text, { discardsErrors: files.error === '/dev/null', read });
   if (hiding !== undefined)
     throw usage(
-      `line ${hiding} of the script replaces PATH or sources a file that does, so srun and sbatch would not be found; add :$PATH to that assignment`,
+      `line ${hiding} of the script replaces PATH or sources a file that does, so Slurm's commands would not be found; add :$PATH to that assignment`,
     );
   return {
     script,

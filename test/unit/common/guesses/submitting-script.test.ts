@@ -92,7 +92,7 @@ test('a query about other jobs counts wherever it is, unlike one about the job i
     t.false(queriesJobs(`#!/bin/sh\n${lines}\n`), lines);
 });
 
-test('a line that replaces PATH is named only if a later one would miss srun or sbatch', (t) => {
+test('a line that replaces PATH is named only if a later one would miss a command that it needs', (t) => {
   for (const [shell, lines, expected] of [
     ['bash', 'export PATH=/usr/bin:/bin\ntimeout 60 srun ./sim >log 2>&1', 2],
     ['bash', 'date\nPATH="$HOME/bin:/usr/bin"; ls | xargs -n 1 sbatch', 3],
@@ -104,6 +104,12 @@ test('a line that replaces PATH is named only if a later one would miss srun or 
     ['sh', 'old=$PATH\nPATH=/usr/bin\nPATH=$old:/opt\nsrun true', undefined],
     ['bash', 'PATH=/usr/bin\nsrun nice ./x srun.cfg', undefined],
     ['sh', 'PATH=/usr/bin\nif command -v srun; then srun x; else x; fi', undefined],
+    ['sh', 'PATH=/usr/bin\nwhich srun\nsrun true', 2],
+    ['sh', 'PATH=$SIM_PATH/bin:/opt/path\nsrun true', 2],
+    ['sh', 'export A=1 PATH=/usr/bin B=2\nsrun true', 2],
+    ['sh', 'PATH=/usr/bin\nwhile squeue -h 2>/dev/null | grep -q .; do sleep 1; done', 2],
+    ['sh', 'PATH=/usr/bin\nsacct -j $SLURM_JOB_ID 2>/dev/null', undefined],
+    ['sh', 'PATH=/usr/bin\nPATH=${OLD_PATH:-/bin}\nsrun true', undefined],
     ['sh', 'x=$((1<<n))\nPATH=/usr/bin\nsrun true', 3],
     ['sh', 'PATH=/usr/bin ls\nsrun true', undefined],
     ['sh', 'srun true\nPATH=/usr/bin', undefined],

@@ -70,6 +70,11 @@ test('a missing query counts only in a job that asks about others, and module on
   }
 });
 
+test('a missing squeue counts in another script, which may wait with it', async (t) => {
+  const { advice } = await runJob(t, '/bin/sh', 'echo squeue >wait.sh; /bin/sh ./wait.sh');
+  t.regex(advice ?? '', /squeue was not found/);
+});
+
 test("the function neither replaces the user's own nor makes a batch use bash", (t) => {
   const own = { 'BASH_FUNC_command_not_found_handle%%': '() { true; }' };
   t.deepEqual(bashFallback(own), own);
