@@ -243,8 +243,10 @@ export class BatchCases {
       if (!csv) return name.replaceAll(separator, '_');
       return /[,;"\n\t]|^ | $/.test(name) || this.#chance(4) ? `"${name.replaceAll('"', '""')}"` : name;
     };
+    // Below a header, a row of words above a number could be the header of a table with a title.
+    const name = () => (header === undefined ? this.#name() : this.#name().replace(/^\d+$/, '$&nd'));
     const row = (at: number) =>
-      Array.from({ length: width }, () => cell(areDistinct ? `${at}${this.#name().trim()}` : this.#name()));
+      Array.from({ length: width }, () => cell(areDistinct ? `${at}${name().trim()}` : name()));
     const rows = Array.from({ length: 1 + this.#fuzz.below(4) }, (_, at) => row(at));
     // Without --csv, a cell that starts with a quote is a documented difference.
     const text = [...(header ? [header] : []), ...rows].map((cells) =>
