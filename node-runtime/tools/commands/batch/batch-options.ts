@@ -96,6 +96,12 @@ export const BATCH_OPTIONS = {
     noEnvironment: true,
     help: "use this PC's own network, as in plumpos run; the jobs then stay on this PC",
   },
+  home: { type: 'flag', noEnvironment: true, help: 'start the jobs on this PC' },
+  nomig: {
+    type: 'flag',
+    noEnvironment: true,
+    help: 'never migrate a job; with --home, the jobs reach all mounts, sockets and FIFOs of this PC',
+  },
   only: { type: 'string', value: 'NODE,…', help: 'use only these members' },
   not: { type: 'string', value: 'NODE,…', help: 'exclude these members' },
   'own-hostname': { type: 'flag', help: 'give each job a host name of its own, as in plumpos run' },

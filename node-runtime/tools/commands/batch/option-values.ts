@@ -42,7 +42,7 @@ export function readOptionValues(options: BatchOptions): OptionValues {
   const valued = (['cores', 'mem', 'checkpoint', 'only', 'not', 'needs', 'net'] as const).flatMap((name) =>
     options[name] === undefined ? [] : [`--${name}=${options[name]}`],
   );
-  const flags = (['scratch', 'same-cpu', 'own-hostname'] as const)
+  const flags = (['scratch', 'same-cpu', 'own-hostname', 'home', 'nomig'] as const)
     .filter((name) => options[name])
     .map((name) => `--${name}`);
   return {
@@ -62,6 +62,7 @@ function checkCombination(options: BatchOptions): void {
   if ((options.resume || options['resume-failed']) && options.joblog === undefined)
     throw refuse(`--resume${options.resume ? '' : '-failed'} needs --joblog FILE`);
   if (options['on-end'] !== undefined && !options.detach) throw refuse('--on-end needs --detach');
+  if (options.home && options.only !== undefined) throw refuse('--home and --only exclude each other');
   const forPipe = ONLY_WITH_PIPE.find((name) => options[name] !== undefined);
   if (forPipe !== undefined && !options.pipe) throw refuse(`--${forPipe} needs --pipe`);
   if (options['max-lines'] !== undefined && options.recstart !== undefined)

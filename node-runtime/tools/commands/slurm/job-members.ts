@@ -13,7 +13,11 @@ import type { SbatchOptions } from './sbatch-options.ts';
 
 /** Returns the options of `plumpos run`. @throws PlumpError PLUMP_USAGE if no member could ever take the job */
 export function runOptionsFor(needs: JobNeeds, options: SbatchOptions, members: readonly NodeView[]): string[] {
-  const only = listOf(options.nodelist)?.map((name) => findNode(members, name));
+  const isAtHome = options.home !== undefined;
+  if (isAtHome && options.nodelist !== undefined) throw usage('--home and --nodelist exclude each other');
+  const only = isAtHome
+    ? members.filter(({ self }) => self)
+    : listOf(options.nodelist)?.map((name) => findNode(members, name));
   const excluded = expandHostList(options.exclude ?? '');
   const not = excluded.flatMap((name) => nodesCalled(members, name));
   // A member that is off may return, so the job waits for it.
@@ -22,7 +26,9 @@ export function runOptionsFor(needs: JobNeeds, options: SbatchOptions, members: 
   return [
     `--cores=${options.exclusive === undefined ? needs.cpus : 'all'}`,
     ...(needs.memoryMB === undefined ? [] : [`--mem=${needs.memoryMB}M`]),
-    ...(only === undefined ? [] : [`--only=${options.nodelist}`]),
+    ...(options.nodelist === undefined ? [] : [`--only=${options.nodelist}`]),
+    ...(isAtHome ? ['--home'] : []),
+    ...(options.nomig === undefined ? [] : ['--nomig']),
     ...(excluded.length === 0 ? [] : [`--not=${excluded.join(',')}`]),
   ];
 }
@@ -43,7 +49,7 @@ export function usableHome(
   job: Pick<Io, 'env' | 'cwd'>,
 ): string | undefined {
   const home = members.find(({ self }) => self);
-  if (home === undefined || options.nodelist !== undefined || !fits(needs, home)) return undefined;
+  if (home === undefined || (options.nodelist ?? options.home) !== undefined || !fits(needs, home)) return undefined;
   const configured = configuredDefaults(job.cwd);
   const namesHome = (option: string, given?: string) => {
     const list = given ?? (job.env[`PLUMPOS_${option.toUpperCase()}`] || configured.get(option));

@@ -40,6 +40,11 @@ export const SBATCH_OPTIONS = {
   },
   'kill-on-invalid-dep': { type: 'string', value: 'yes|no', help: 'cancel the job if its dependency fails' },
   nodelist: { type: 'string', short: 'w', value: 'NODE', help: 'use only this member' },
+  home: { type: 'flag', help: 'start the job on this PC' },
+  nomig: {
+    type: 'flag',
+    help: 'never migrate the job; with --home, it reaches all mounts, sockets and FIFOs of this PC',
+  },
   exclude: { type: 'string', short: 'x', value: 'NODE,…', help: 'exclude these members' },
   export: { type: 'string', value: 'ALL|NONE|NAME[=VALUE],…', help: 'the variables that the job gets (default: ALL)' },
   requeue: { type: 'flag', help: 'start the job again if its host or this PC goes down' },

@@ -24,6 +24,7 @@ export function hasFittingMember(members: readonly NodeView[], runOptions: reado
   return only.some(
     (member) =>
       !not.includes(member) &&
+      (member.self || !runOptions.includes('--home')) &&
       member.cpus >= (Number(valueOf('cores')) || 1) &&
       maxJobMemoryMB(member.memoryMB) * 2 ** 20 >= bytes &&
       (!is32Bit(member) || valueOf('needs') !== undefined) &&

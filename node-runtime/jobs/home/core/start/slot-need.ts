@@ -25,7 +25,9 @@ export function slotNeedOf(home: Deps, request: StartRequest, bars: () => readon
   const { options, spec, used, hostNetwork } = request;
   const { where } = options;
   // A reservation is worth nothing on busy CPUs, so a job with `--cores` also waits for a member that the user chose.
-  if (request.now === true || (where !== 'best' && spec.cores === undefined)) return undefined;
+  // So do the jobs of `batch --home`, which submits enough of them for the whole cluster.
+  const waits = where === 'best' || spec.cores !== undefined || (where === 'home' && options.batch !== undefined);
+  if (request.now === true || !waits) return undefined;
   const pinned = pinnedObstacles(
     { user: spec.user, network: hostNetwork ? 'host' : { address: '' } },
     options.nomig,
