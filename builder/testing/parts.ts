@@ -73,6 +73,7 @@ const SLOW_PARTS: readonly Part[] = [
   part('hpc', 'cluster', 'masks, locks and /run/hpc', 'balancing'),
   part('settings', 'cluster', 'stay, block, expel and decay steer the balancer', 'balancing'),
   part('shared-files', 'cluster', 'threads of migrating jobs share files on ext4 and btrfs'),
+  part('unreached', 'cluster', 'a mount, socket or FIFO that a job cannot reach never looks empty or dead'),
   part('refusals', 'cluster', 'a member that refuses jobs is asked less often, and a lost batch job is retried'),
   part('roles', 'cluster', 'roles and the load limit steer the balancer'),
   part('stress', 'cluster', 'plumpos stress on a head and on a node, and Ctrl-C'),

@@ -6,6 +6,7 @@ import { textOf } from '../../common/base/byte-text.ts';
 import { Copies, type CopiesDeps } from '../../policy/capture/copies.ts';
 import { Processes } from '../../policy/capture/processes.ts';
 import { JobMounts } from '../../jobs/home-services/job-mounts.ts';
+import { Notes } from '../../jobs/home-services/notes.ts';
 import { Candidates } from '../../jobs/home/candidates.ts';
 import type { CheckpointStore } from '../../jobs/home/core/checkpoints/checkpoint-store.ts';
 import { Home } from '../../jobs/home/core/home.ts';
@@ -70,6 +71,7 @@ export function startHome(services: AsyncDisposableStack, deps: JobsDeps, parts:
       kernel,
       files: USER_FILES,
       confinements: deps.confinements,
+      notes: new Notes(PATHS.run, deps.confinements),
       balance,
       captures: withFaults('home', copies),
       ...(parts.checkpoints && { checkpoints: parts.checkpoints }),

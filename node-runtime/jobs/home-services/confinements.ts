@@ -7,7 +7,7 @@ import { bytesOf, textOf } from '../../common/base/byte-text.ts';
 import { bytes, choice, type Decoded, integer, list, object, text } from '../../common/base/decoder.ts';
 import { PlumpError } from '../../common/base/errors.ts';
 import { writeError } from '../../common/base/write-error.ts';
-import { type Confinement, decodeConfinement, type Refusals } from '../../common/model/job/confinement.ts';
+import { type Confinement, decodeConfinement } from '../../common/model/job/confinement.ts';
 import type { JobUser } from '../../common/model/job/job-spec.ts';
 import { flush, writeDurably } from '../../system/linux/files/durable.ts';
 import { readState, saveState } from '../../system/linux/files/state-file.ts';
@@ -21,8 +21,6 @@ import {
   rulesOf,
   sourceOf,
 } from './core/grant-rules.ts';
-import { sharedDirectory } from './file-traffic.ts';
-import { readRefusals } from './refusals.ts';
 
 const VERSION = 1;
 /** The format of confined/UID.json. */
@@ -106,11 +104,9 @@ export class Confinements {
     return stored;
   }
 
-  /** Returns the rules as the arguments of homefs, and prepares the directory for the server's notes. */
+  /** Returns the rules as the arguments of homefs. */
   argumentsOf(user: JobUser): string[] {
     const { rules = [] } = this.grantOf(user) ?? {};
-    if (rules.length > 0 && mkdirSync(this.#notesOf(user), { recursive: true, mode: 0o700 }) !== undefined)
-      chownSync(this.#notesOf(user), user.uid, user.gid);
     return rules.map(
       (rule) =>
         `${RULE_LETTERS[rule.kind]}:${rule.kind === 'private' ? sourceOf(user.uid, rule) : ''}:${textOf(rule.path)}`,
@@ -125,12 +121,6 @@ export class Confinements {
     } catch {
       return false;
     }
-  }
-
-  /** @param isOver the notes are deleted, because the next job may have the same id */
-  refusalsOf(user: JobUser, id: string, isOver: boolean): Refusals | undefined {
-    const grant = this.grantOf(user);
-    return grant && readRefusals(path.join(this.#notesOf(user), id), { ...grant, uid: user.uid }, isOver);
   }
 
   /** Returns where home has a file that a host has named, or undefined if the job cannot have it. */
@@ -153,10 +143,6 @@ export class Confinements {
 
   #grantFile(digest: string): string {
     return path.join(this.#deps.run, 'grants', digest);
-  }
-
-  #notesOf({ uid }: JobUser): string {
-    return path.join(sharedDirectory(this.#deps.run), `${uid}.refused`);
   }
 }
 

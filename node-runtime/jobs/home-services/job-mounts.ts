@@ -3,6 +3,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import type { Log } from '../../common/base/log.ts';
 import type { ChosenMounts, HomeKernel } from '../../common/model/job/guest-ops.ts';
 import type { HomeMount, JobUser } from '../../common/model/job/job-spec.ts';
+import { isInGnomeShares } from '../../common/model/runtime-state.ts';
 import { Accounts } from './accounts.ts';
 import { enter } from './linux/read-home-mounts.ts';
 import type { ListedMounts } from './listed-mounts.ts';
@@ -47,13 +48,18 @@ export class JobMounts {
     const { home, texts } = await this.#accounts.of(user);
     let chosen = await this.#kernel.homeMounts();
     // Root's jobs stay at home, where they see everything.
-    if (user.uid !== 0 && chosen.unfollowed.some(({ isOptional }) => isOptional)) {
+    const optional = user.uid === 0 ? [] : chosen.unfollowed.filter(({ isOptional }) => isOptional);
+    if (optional.length > 0) {
       const directories = [
         ...(home === undefined ? [] : [home]),
         ...this.#listed.of(user.uid),
         ...[...write, ...read].map(bytesOf),
       ];
-      chosen = await this.#kernel.homeMounts([cwd, ...directories, ...(await enter(user, directories))]);
+      // Every GNOME desktop has the mount for shares, which is not worth a process for each job.
+      const entered = optional.every(({ path }) => isInGnomeShares(path)) ? [] : await enter(user, directories);
+      // That mount holds all of her shares, so only her list opens it.
+      const working = isInGnomeShares(cwd) ? [] : [cwd];
+      chosen = await this.#kernel.homeMounts([...working, ...directories, ...entered]);
     }
     const mounts = [...(await this.#passable.of(user, chosen.followed, chosen.unfollowed)), ...texts];
     const confined = await this.confine(user, mounts);

@@ -1,37 +1,34 @@
 // Words the notes that a confined user's servers have left about one job (jobs/homefs/server/confined/confinement.c).
-import { lstatSync, rmSync, type Stats } from 'node:fs';
+import { lstatSync, type Stats } from 'node:fs';
 import path from 'node:path';
 import { textOf } from '../../common/base/byte-text.ts';
-import { withoutControls } from '../../common/base/controls.ts';
-import type { Refusals } from '../../common/model/job/confinement.ts';
-import { readText } from '../../system/linux/files/read-text.ts';
 import { type Owner, remedyFor, type Rule, ruleOf, sourceOf, TEMPORARY } from './core/grant-rules.ts';
 
-const KINDS = ['read', 'write', 'link', 'configuration', 'missed', 'older', 'listed', 'created'] as const;
-type Kind = (typeof KINDS)[number];
+export const REFUSAL_KINDS = [
+  'read',
+  'write',
+  'link',
+  'configuration',
+  'missed',
+  'older',
+  'listed',
+  'created',
+] as const;
+type Kind = (typeof REFUSAL_KINDS)[number];
 type Context = Owner & { readonly rules: readonly Rule[] };
 
-const MAX_TEXTS_PER_KIND = 4;
 const MAX_PATH_LENGTH = 400;
 /** Python and Java write these on the side, and no result depends on them. */
 const HARMLESS = /\/(?:__pycache__|hsperfdata_[^/]*)(?:\/|$)/;
 
-/** Each text names one path, so that a batch can print it once. @param prefix the path of the notes without their kind */
-export function readRefusals(prefix: string, context: Context, deletes: boolean): Refusals | undefined {
-  const notes = KINDS.map((kind) => [kind, readText(`${prefix}.${kind}`).split('\0').slice(0, -1)] as const);
-  const texts = notes.flatMap(([kind, files]) => {
-    if (deletes && files.length > 0) rmSync(`${prefix}.${kind}`, { force: true });
-    const wanted = [...new Set(files)].filter((file) => kind === 'read' || !HARMLESS.test(file));
-    // The remedy for a directory also cures the files in it.
-    wanted.sort((a, b) => a.length - b.length);
-    return [...new Set(wanted.flatMap((file) => wordNote(kind, file, context) ?? []))].slice(0, MAX_TEXTS_PER_KIND);
-  });
-  const failsJob = notes.some(([kind, files]) => kind === 'read' && files.length > 0);
-  return texts.length === 0 ? undefined : { texts: texts.map((text) => withoutControls(text, '?')), failsJob };
+/** Returns a path (bytes) for a message. */
+export function shown(bytes: string): string {
+  return textOf(bytes).slice(0, MAX_PATH_LENGTH);
 }
 
-function wordNote(kind: Kind, bytes: string, context: Context): string | undefined {
-  const file = textOf(bytes).slice(0, MAX_PATH_LENGTH);
+export function wordRefusal(kind: Kind, bytes: string, context: Context): string | undefined {
+  if (kind !== 'read' && HARMLESS.test(bytes)) return undefined;
+  const file = shown(bytes);
   switch (kind) {
     case 'read':
       return `a confined job fails, because it could not read ${file} (${remedyFor(file, 'read', context.home)})`;

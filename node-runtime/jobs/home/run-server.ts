@@ -189,8 +189,9 @@ async function perform(
     const { id, token, waitStatus, isOutlived, usage, space } = request.ended;
     const totals = deps.measured?.(id, token, { usage, isSignalled: (waitStatus & 0x7f) !== 0, isOutlived, space });
     const advice = lineOf('ok', deps.ended(id, token, shellStatus(waitStatus), isOutlived && caller) ?? '');
-    const { texts = [], failsJob } = deps.refusalsOf?.(id, token) ?? {};
-    const refusals = texts.map((text) => lineOf(failsJob === true ? 'failure' : 'refusal', text)).join('');
+    const { texts = [], hints = [], failsJob } = deps.refusalsOf?.(id, token) ?? {};
+    const said = waitStatus >> 8 === 0 || failsJob === true ? texts : [...texts, ...hints];
+    const refusals = said.map((text) => lineOf(failsJob === true ? 'failure' : 'refusal', text)).join('');
     // The deputy's exit would delay the request that frees the job's slot and lane, so that request goes first.
     await setImmediate();
     await deps.closePorts?.(id);

@@ -7,6 +7,9 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+/* The number of close_range(2), which not every C library has. */
+enum { CLOSE_RANGE = 436 };
+
 /* Prints the message and exits with 1. */
 void die(const char *format, ...) __attribute__((noreturn, format(printf, 1, 2)));
 

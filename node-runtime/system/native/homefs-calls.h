@@ -16,6 +16,8 @@ enum homefs_action {
 	HOMEFS_OWN_LOCKS = 2,
 	/* The same as HOMEFS_FORGET, unless the job has mappable files. The caller flushes those and asks again. */
 	HOMEFS_FORGET_IF_FLUSHED = 4,
+	/* Only in the answer: the job shares a FIFO with another one on its host. */
+	HOMEFS_SHARES_FIFO = 8,
 };
 
 /* The errors of a job that no file system has caused. */
@@ -26,6 +28,8 @@ enum {
 	HOMEFS_DATABASE_CONFLICT = EREMCHG,
 	/* Home has given up this job, or one with which it shares mapped pages. */
 	HOMEFS_GIVEN_UP = EOWNERDEAD,
+	/* A note at home fails the job. Only its own PID 1 gets this. */
+	HOMEFS_NOTED = EKEYREJECTED,
 };
 
 struct homefs_job {

@@ -19,13 +19,32 @@ async function expectLines(t: ExecutionContext, name: string, lines: readonly st
 }
 
 test.serial('a home on FUSE is served, and another FUSE mount only as the working directory or once listed', (t) =>
-  expectLines(t, 'fuse', [...USES_HOME, 'missing', 'listed', '/mnt/other', 'listed', 'your list is empty', 'missing']),
+  expectLines(t, 'fuse', [
+    ...USES_HOME,
+    'missing',
+    'failed',
+    'listed',
+    '/mnt/other',
+    'listed',
+    'your list is empty',
+    'missing',
+    'failed',
+  ]),
 );
 
 test.serial('a home on NFS is served', (t) => expectLines(t, 'nfs', USES_HOME));
 
 test.serial('an automounted home is served, and a user of a directory service has her name and 21 groups', (t) =>
-  expectLines(t, 'autofs', ['mounted', ...USES_HOME, 'autofs', '21', 'team7020', 'for the last group']),
+  expectLines(t, 'autofs', [
+    'mounted',
+    ...USES_HOME,
+    'autofs',
+    'plumpos mounts --add /auto/data',
+    'autofs',
+    '21',
+    'team7020',
+    'for the last group',
+  ]),
 );
 
 test.serial('a home on a btrfs subvolume is served', (t) => expectLines(t, 'btrfs', [...USES_HOME, 'one']));

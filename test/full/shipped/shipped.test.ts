@@ -9,6 +9,7 @@ import { userShell } from '../../helpers/lab/user-shell.ts';
 import { testZdtmIn } from '../../helpers/policy/zdtm-tests.ts';
 import { testConfinedHost } from '../../helpers/jobs/confined-host.ts';
 import { testBlockedTask } from '../../helpers/jobs/blocked-task.ts';
+import { testUnreachedEnds } from '../../helpers/jobs/unreached-cases.ts';
 
 const lab = virtualLabForJobs();
 
@@ -17,6 +18,7 @@ testCapturedState(lab);
 testFilesAsAtHome(lab);
 testSharedFiles(lab, 'in a home directory', '.', 10);
 testPidRanges(lab, 12);
+testUnreachedEnds(lab);
 testZdtmIn(lab, 'cow00 fpu00 futex grow_map02 rseq00 timers vdso01'.split(' '));
 
 test.serial('jobs on two nodes write different bytes of one mapped page, and keep them all', async (t) => {

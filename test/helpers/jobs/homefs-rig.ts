@@ -44,7 +44,7 @@ interface HostOptions {
 export class HomefsRig implements AsyncDisposable {
   /** Commands start here. `home` is a tmpfs of the user, and `fixtures` has the files of test/fixtures/homefs. */
   readonly directory = mkdtempSync('/tmp/plumpos-homefs-');
-  /** Where confined servers note their refusals. */
+  /** Where servers note their refusals. */
   readonly notes = `${sharedDirectory(this.directory)}/${USER}.refused`;
   /** What servers and clients have printed on stderr. */
   log = '';
@@ -101,7 +101,7 @@ export class HomefsRig implements AsyncDisposable {
   ): Promise<Host> {
     const token = randomBytes(16).toString('hex');
     const directory = mkdtempSync(path.join(this.directory, 'client-'));
-    const grant = rules === undefined ? '' : await this.#prepareGrant(rules);
+    const grant = rules === undefined ? '' : this.#grantOf(rules);
     // The process reads its token from stdin, and the agent's answer from stdout.
     const start = async (args: string) => {
       const child = this.#start(this.#inside(`exec ./homefs ${args}`));
@@ -117,7 +117,7 @@ export class HomefsRig implements AsyncDisposable {
     const link = await HomefsLink.to(server.port);
     link.proxy = proxy;
     this.#links.push(link);
-    const client = await start(`connect ::1 ${link.port} ${USER} ${directory} ${grant && 'confined'}`);
+    const client = await start(`connect ::1 ${link.port} ${USER} ${directory}`);
     const steps = Object.entries(volumes).map(
       ([point, source], number) => `id=$(findmnt -no ID -T ${source} | tail -n 1)
         ./homefs offer ${server.port} ${ACCOUNT} ${grant && `confined ${grant} --`} ${number} $id $(realpath ${source})
@@ -128,8 +128,7 @@ export class HomefsRig implements AsyncDisposable {
   }
 
   /** Returns the arguments for homefs. Landlock must let a sanitizer write its report, and read the names in it. */
-  async #prepareGrant(rules: readonly string[]): Promise<string> {
-    await this.asRoot(`install -d -o ${USER} -m 700 ${this.notes}`);
+  #grantOf(rules: readonly string[]): string {
     return [`w::${REPORTS_DIRECTORY}`, `r::${this.directory}/homefs`, ...rules].map(shellWord).join(' ');
   }
 

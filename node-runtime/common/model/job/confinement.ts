@@ -29,9 +29,11 @@ export const decodeConfinementView = object({
 });
 export type ConfinementView = Decoded<typeof decodeConfinementView>;
 
-/** What home has refused a confined job. */
+/** What a job could not reach at home, or was refused there. */
 export interface Refusals {
   readonly texts: readonly string[];
-  /** It could not read something, which may have changed its result. */
+  /** That may have changed its result. */
   readonly failsJob: boolean;
+  /** Possible causes, which matter only if the program has failed. */
+  readonly hints: readonly string[];
 }

@@ -1,20 +1,19 @@
-// Takes over what a job's confinement has refused it, and checks the files that its host names for a checkpoint.
+// Takes over what a job could not reach at home, and checks the files that its host names for a checkpoint.
 import { textOf } from '../../../common/base/byte-text.ts';
 import { PlumpError } from '../../../common/base/errors.ts';
 import type { Job } from '../../job/core/job.ts';
 import type { HomeDeps } from './home-deps.ts';
 import type { JobHook } from './hooks.ts';
 
-type Deps = Pick<HomeDeps, 'confinements'>;
+type Deps = Pick<HomeDeps, 'confinements' | 'notes'>;
 
 /** It must come before the hooks that record the job's end or pass on its lane. */
 export function refusalsHook(home: Deps): JobHook {
   return { ended: (job, { next }) => next === undefined && noteRefusals(home, job, true) };
 }
 
-export function noteRefusals({ confinements }: Deps, job: Job, isOver = false): void {
-  const refusals =
-    job.spec.user.grant === undefined ? undefined : confinements?.refusalsOf(job.spec.user, job.id, isOver);
+export function noteRefusals({ notes }: Pick<Deps, 'notes'>, job: Job, isOver = false): void {
+  const refusals = notes?.refusalsOf(job.spec.user, job.id, isOver);
   if (refusals !== undefined) job.refusals = refusals;
 }
 
@@ -28,9 +27,9 @@ export function placedFiles<File extends { readonly path: string }>(
   files: readonly File[],
 ): (File & { readonly isListed?: boolean })[] {
   const { confinements } = home;
-  if (confinements === undefined || job.spec.user.grant === undefined) return [...files];
   noteRefusals(home, job);
   if (job.refusals?.failsJob === true) throw new PlumpError('PLUMP_REFUSED', job.refusals.texts[0] ?? '');
+  if (confinements === undefined || job.spec.user.grant === undefined) return [...files];
   return files.map((file) => {
     const place = confinements.placeOf(job.spec.user, file.path);
     if (place === undefined)

@@ -110,7 +110,6 @@ export interface HomeBalance {
 export interface HomeConfinements {
   /** Whether a new job of the user would have the same rights. */
   isCurrent(user: JobUser): boolean;
-  refusalsOf(user: JobUser, id: string, isOver: boolean): Refusals | undefined;
   /** Returns where home has a file that a host has named, and whether the job may change it in a listed directory. */
   placeOf(user: JobUser, file: string): { readonly path: string; readonly isListed: boolean } | undefined;
 }
@@ -153,6 +152,8 @@ export interface HomeDeps {
   readonly files?: UserFiles;
   /** Stores an ended job in the history. A later call for the same job replaces the record. */
   readonly confinements?: HomeConfinements | undefined;
+  /** What the file servers have noted about a job. With `isOver`, the notes are deleted. */
+  readonly notes?: { refusalsOf(user: JobUser, id: string, isOver: boolean): Refusals | undefined };
   readonly recordEnd?: (job: EndedJob) => void;
   /** This home's node number, which determines the IP addresses of its jobs. */
   number(): number;

@@ -5,7 +5,7 @@ import { sigillAdvice } from './job-cpu.ts';
 import { noteRefusals } from './confined-jobs.ts';
 import type { Uses } from './home-parts.ts';
 
-type Deps = Uses<'table' | 'life' | 'ending' | 'access' | 'hooks' | 'members' | 'confinements'>;
+type Deps = Uses<'table' | 'life' | 'ending' | 'access' | 'hooks' | 'members' | 'notes'>;
 
 interface Report {
   readonly status: number;

@@ -21,7 +21,4 @@ void forward_collect_blocks(void);
 /* The server is not trusted. An invalid frame ends the client. */
 frame_handler forward_receive;
 
-/* A confined server names the job whose read it refuses. Other servers do not need that, and it takes time. */
-extern int forward_names_all_jobs;
-
 #endif

@@ -15,8 +15,8 @@
 #include "../process.h"
 #include "native/share-calls.h"
 
-/* For close_range(2), which not every C library has. */
-enum { CLOSE_RANGE = 436, UNSHARE_FIRST = 2 };
+/* A flag of close_range(2). */
+enum { UNSHARE_FIRST = 2 };
 /* No file at home has so long a name. */
 enum { ALIAS_LENGTH = 256, ALIAS_BYTES = 16 + ALIAS_LENGTH };
 enum { MAX_ATTEMPTS = 3, MAX_SIZE_CHECKS = 100 };

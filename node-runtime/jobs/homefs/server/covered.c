@@ -1,11 +1,10 @@
-/* Hides what lies underneath home's mounts. A covered directory looks empty, and cannot be changed. */
+/* Hides what lies underneath home's mounts. unreached/unserved.c answers for a covered directory. */
 #define _GNU_SOURCE
 #include "covered.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -31,7 +30,8 @@ static struct source {
 	size_t length;
 } sources[MAX_VOLUMES];
 
-static int table_fd = -1, has_changed;
+int covered_table_fd = -1;
+static int has_changed;
 static char *table;
 static struct mount *mounts;
 static size_t mount_count;
@@ -51,11 +51,12 @@ static char *unescape(char *text)
 static void read_table(void)
 {
 	size_t length, lines = 1;
-	if (table_fd < 0)
-		table_fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
+	if (covered_table_fd < 0)
+		covered_table_fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
 	free(table);
 	free(mounts);
-	if (lseek(table_fd, 0, SEEK_SET) < 0 || (table = read_whole(table_fd, MAX_TABLE_BYTES, &length)) == NULL)
+	if (lseek(covered_table_fd, 0, SEEK_SET) < 0 ||
+	    (table = read_whole(covered_table_fd, MAX_TABLE_BYTES, &length)) == NULL)
 		die("cannot read home's mounts: %s", strerror(errno));
 	for (size_t i = 0; i < length; i++)
 		lines += table[i] == '\n';
@@ -103,7 +104,7 @@ static void find_points(struct source *source)
 	source->length = length;
 }
 
-static void reload(void)
+void covered_reload(void)
 {
 	read_table();
 	for (struct source *source = sources; source < sources + MAX_VOLUMES; source++)
@@ -113,7 +114,7 @@ static void reload(void)
 
 int covered_add_volume(unsigned volume, unsigned mount_id, const char *path)
 {
-	reload();
+	covered_reload();
 	const struct mount *own = mount_with(mount_id);
 	const char *inner = own == NULL ? NULL : strcmp(path, own->point) == 0 ? "" : below(path, own->point);
 	struct source source = { .mount_id = mount_id };
@@ -145,14 +146,12 @@ int covered_test(unsigned volume, int fd, const char *text)
 {
 	if (!has_point(&sources[volume], text, 0))
 		return 0;
-	reload();
+	covered_reload();
 	return lies_under_mount(volume, fd);
 }
 
 int covered_take_change(void)
 {
-	if (table_fd >= 0 && poll(&(struct pollfd){ table_fd, POLLPRI, 0 }, 1, 0) > 0)
-		reload();
 	int had_changed = has_changed;
 	has_changed = 0;
 	return had_changed;
@@ -161,4 +160,13 @@ int covered_take_change(void)
 int covered_test_node(struct node *node, const char *text)
 {
 	return has_point(&sources[node->volume], text, 0) && lies_under_mount(node->volume, node_fd(node));
+}
+
+const char *covered_mount_of(const char *path)
+{
+	const char *deepest = "/";
+	for (size_t i = 0; i < mount_count; i++)
+		if (below(path, mounts[i].point) != NULL && strlen(mounts[i].point) > strlen(deepest))
+			deepest = mounts[i].point;
+	return deepest;
 }

@@ -10,7 +10,14 @@ int covered_add_volume(unsigned volume, unsigned mount_id, const char *path);
 /* Whether a mount lies on the file of this descriptor, which has the name `text`. */
 int covered_test(unsigned volume, int fd, const char *text);
 
-/* Returns whether home's mount points have changed since the last call. */
+/* It reports each change of home's mounts once, with POLLPRI. Whoever sees that calls covered_reload. */
+extern int covered_table_fd;
+void covered_reload(void);
+
+/* Returns the mount point above a path at home. It is valid until the mounts are read again. */
+const char *covered_mount_of(const char *path);
+
+/* Returns whether the mount points that were read have changed since the last call. */
 int covered_take_change(void);
 
 /* Like covered_test, but with the mounts as they were last read. It opens the node only if that is necessary. */

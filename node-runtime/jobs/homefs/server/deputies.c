@@ -49,3 +49,8 @@ int deputy_is_gone(uint32_t job)
 
 	return pid > 0 && has_exited(pid) && deputy_of(job) == pid;
 }
+
+int deputy_runs(uint32_t job)
+{
+	return deputy_of(job) > 0 && !deputy_is_gone(job);
+}

@@ -10,4 +10,7 @@ void deputies_open(const char *parent);
 /* False for a job that the directory does not list. */
 int deputy_is_gone(uint32_t job);
 
+/* Whether the job exists and has a live deputy. */
+int deputy_runs(uint32_t job);
+
 #endif

@@ -2,7 +2,6 @@
 #define _GNU_SOURCE
 #include "directories.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <string.h>
 #include <sys/syscall.h>
@@ -10,16 +9,7 @@
 
 #include "cache/proofs.h"
 #include "handles.h"
-#include "native/share-calls.h"
 #include "volumes.h"
-
-/* A record of getdents64(2). */
-struct directory_record {
-	uint64_t inode, next;
-	uint16_t length;
-	uint8_t type;
-	char name[];
-};
 
 /*
  * ext4 gives a 32-bit program only the upper half of a hashed position, and FUSE cannot tell who is asking. So the host
@@ -59,17 +49,6 @@ static int convert(const char *records, int length, const struct request *reques
 	return (int)used;
 }
 
-/* The kernel could never be made to drop a listing without any entry. */
-static int list_covered(const struct request *request)
-{
-	size_t used = 0;
-	for (uint64_t dots = ((const struct fuse_read_in *)request->body)->offset + 1; dots == 1 || dots == 2; dots++) {
-		struct fuse_dirent head = { .ino = request->node->identity.inode, .off = dots, .type = DT_DIR };
-		used += put_dirent((char *)request->out + used, MAX_REPLY - used, dots == 1 ? "." : "..", head);
-	}
-	return (int)used;
-}
-
 int directories_list(struct request *request)
 {
 	static uint64_t records[MAX_REPLY / sizeof(uint64_t)];
@@ -78,8 +57,6 @@ int directories_list(struct request *request)
 	size_t capacity = in->size < MAX_REPLY ? in->size : MAX_REPLY;
 	if (handle == NULL || handle->caches)
 		proofs_note_listing(request->node);
-	if (request->node->is_covered)
-		return list_covered(request);
 	int fd = handle_duplicate(request->node, in->fh);
 	if (fd < 0)
 		return -errno;

@@ -13,4 +13,7 @@ int entries_answer(struct request *request, int fd);
 /* Answers a lookup with a node that the host knows, under a name that it must not cache. */
 int entries_answer_again(struct request *request, struct node *node);
 
+/* Answers with the name that the request has created. `status` is that of the system call. */
+int entries_answer_if_made(struct request *request, int status);
+
 #endif

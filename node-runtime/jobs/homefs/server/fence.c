@@ -27,6 +27,12 @@ void fence_open_reports(const char *path)
 	stuck_job = map_shared_file(path, sizeof *stuck_job, sizeof *stuck_job, &fd);
 }
 
+void fence_report_stuck(uint32_t job)
+{
+	if (stuck_job != NULL)
+		__atomic_store_n(stuck_job, (uint64_t)time(NULL) << 32 | job, __ATOMIC_RELAXED);
+}
+
 /* A write can be under way until its handle is closed, which may be after home has ended the job's fence. */
 static void give_up(uint32_t job)
 {
@@ -78,8 +84,8 @@ int fence_has_given_up(uint32_t job)
 /* A job that retries, or waits for a lock that it may not create, would never end by itself. */
 static int refuse(struct job_record *record)
 {
-	if (record->stuck_at != 0 && time_until(record->stuck_at) == 0 && stuck_job != NULL)
-		__atomic_store_n(stuck_job, (uint64_t)time(NULL) << 32 | record->known.job.id, __ATOMIC_RELAXED);
+	if (record->stuck_at != 0 && time_until(record->stuck_at) == 0)
+		fence_report_stuck(record->known.job.id);
 	if (record->stuck_at == 0)
 		record->stuck_at = monotonic_ms() + CLEAN_UP_MS;
 	return record->refusal;

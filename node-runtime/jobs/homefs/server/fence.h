@@ -19,7 +19,9 @@ int fence_check_writeback(const struct node *node);
 void fence_note(const struct request *request, int result);
 int fence_has_given_up(uint32_t job);
 
-/* Call it as root. The user's servers name a job in this file if it goes on trying after a failed write. */
+/* Call it as root. The user's servers name a job in this file if it has failed, and might never end by itself. */
 void fence_open_reports(const char *path);
+/* Home terminates the job if this is repeated for a few seconds. */
+void fence_report_stuck(uint32_t job);
 
 #endif

@@ -46,4 +46,12 @@ enum { TIMESTAMP_STEP_S = 2 };
 
 int is_older(int64_t seconds, int age_s);
 
+/* A record of getdents64(2). */
+struct directory_record {
+	uint64_t inode, next;
+	uint16_t length;
+	uint8_t type;
+	char name[];
+};
+
 #endif

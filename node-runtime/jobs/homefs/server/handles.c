@@ -169,7 +169,7 @@ static void note_truncation(struct node *node)
 static int can_cache_listing(struct node *node)
 {
 	struct file_state state;
-	return volumes[node->volume].has_reliable_times && node_state(node, &state) == 0 &&
+	return volumes[node->volume].has_reliable_times && !node->is_covered && node_state(node, &state) == 0 &&
 	       is_older((int64_t)state.attributes.ctime, TIMESTAMP_STEP_S);
 }
 

@@ -12,6 +12,7 @@
 #include "../control.h"
 #include "../process.h"
 #include "blocks/block-replies.h"
+#include "cache/barrier.h"
 #include "cache/changes.h"
 #include "cache/installed.h"
 #include "cache/lifetimes.h"
@@ -21,19 +22,34 @@
 #include "cache/rest.h"
 #include "cache/watches.h"
 #include "confined/confinement.h"
+#include "covered.h"
 #include "dispatch.h"
 #include "fence.h"
 #include "job-records.h"
 #include "loans.h"
 #include "locks.h"
+#include "native/clock.h"
 #include "traffic.h"
+#include "unreached/claims.h"
+#include "unreached/probes.h"
 #include "volumes.h"
 #include "workers.h"
 #include "writes.h"
 
 /* Enough for all handles, their locks and the nodes that stay open. */
 enum { MAX_DESCRIPTORS = 4 * MAX_HANDLES };
-enum { POLL_WIRE, POLL_LISTENER, POLL_NEWCOMER, POLL_CHANGES, POLL_WRITERS, POLL_WORKERS, POLL_CONTROL, POLL_COUNT };
+enum {
+	POLL_WIRE,
+	POLL_LISTENER,
+	POLL_NEWCOMER,
+	POLL_CHANGES,
+	POLL_WRITERS,
+	POLL_WORKERS,
+	POLL_CONTROL,
+	POLL_MOUNTS,
+	POLL_PROBES,
+	POLL_COUNT,
+};
 
 static int listen_from(struct sockaddr_in6 address)
 {
@@ -122,6 +138,16 @@ void server_start(int caches)
 	nodes_start(caches);
 }
 
+/* Returns the milliseconds until the next call, or -1. */
+static int run_due_work(void)
+{
+	long timeout_ms = earlier(locks_retry(), earlier(probes_collect(), claims_check_if_due()));
+	if (is_resting)
+		return (int)timeout_ms;
+	barrier_update_mounts();
+	return (int)earlier(timeout_ms, changes_check_open_files());
+}
+
 void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host, const struct account *account)
 {
 	struct newcomer newcomer = { .fd = -1 };
@@ -140,9 +166,7 @@ void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host,
 	announce(server_port);
 	block_replies_wake();
 	for (;;) {
-		int timeout_ms = locks_retry(), recheck_ms = is_resting ? -1 : changes_check_open_files();
-		if ((unsigned)recheck_ms < (unsigned)timeout_ms)
-			timeout_ms = recheck_ms;
+		int timeout_ms = run_due_work();
 		fds[POLL_WIRE] = wire_flush();
 		traffic_update(fds[POLL_WIRE].fd);
 		/* The host may have restarted, and its next client needs a new server. */
@@ -150,8 +174,14 @@ void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host,
 			die("the idle host is gone");
 		fds[POLL_CHANGES] = (struct pollfd){ watches_fd, POLLIN, 0 };
 		fds[POLL_NEWCOMER] = (struct pollfd){ newcomer.fd, POLLIN, 0 };
+		fds[POLL_MOUNTS] = (struct pollfd){ is_resting ? -1 : covered_table_fd, POLLPRI, 0 };
+		fds[POLL_PROBES] = (struct pollfd){ probes_fd, POLLIN, 0 };
 		if (poll(fds, POLL_COUNT, timeout_ms) < 0)
 			continue;
+		if (fds[POLL_MOUNTS].revents != 0) {
+			covered_reload();
+			barrier_update_mounts();
+		}
 		if (fds[POLL_CHANGES].revents != 0)
 			changes_read(NULL);
 		if (fds[POLL_WRITERS].revents != 0)

@@ -100,7 +100,7 @@ export class FileClients implements AsyncDisposable {
     return client !== undefined && isRunning(client.process);
   }
 
-  async #start(directory: string, home: string, { port, token, isConfined }: FileAccess, uid: number): Promise<void> {
+  async #start(directory: string, home: string, { port, token }: FileAccess, uid: number): Promise<void> {
     const { namespace, log } = this.#deps;
     if (this.#isRunning(directory)) return;
     if (this.#clients.size >= MAX_CLIENTS) throw new Error(`this host has the files of ${MAX_CLIENTS} users mounted`);
@@ -112,7 +112,7 @@ export class FileClients implements AsyncDisposable {
       saveState(`${directory}/client.json`, { home, process });
       this.#clients.set(directory, { home, process });
     };
-    const args = ['connect', home, `${port}`, `${uid}`, directory, ...(isConfined === true ? ['confined'] : [])];
+    const args = ['connect', home, `${port}`, `${uid}`, directory];
     await startHomefs({ namespace, args, token, log, record });
   }
 

@@ -77,6 +77,7 @@ function expectedMounts(guest: Guest, spec: JobSpec): Expected['mounts'] {
     text: 'tmpfs',
   };
   const typeOf = (mount: JobMount) => {
+    if (mount.kind === 'empty' && mount.source !== '') return HOMEFS_TYPE;
     if (!guest.isTrial || !isCoveredInTrial(mount))
       return mount.target === '/dev' ? 'tmpfs' : (types[mount.kind] ?? mount.kind);
     return spec.files?.volumes.some(({ path, isFile }) => isFile && path === mount.target) ? 'tmpfs' : 'overlay';

@@ -171,7 +171,7 @@ export interface Job extends JobProgress {
   ignoredSignals?: readonly number[];
   /** It has failed for lack of disk space at home, or at home while the disk was nearly full. */
   lacksSpace?: true;
-  /** What its confinement has refused it, as far as home has looked. */
+  /** What it could not reach at home, as far as home has looked. */
   refusals?: Refusals;
 }
 

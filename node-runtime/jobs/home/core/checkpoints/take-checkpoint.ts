@@ -29,7 +29,7 @@ import { placedFiles } from '../confined-jobs.ts';
 const MAX_FILES = 256;
 const MAX_SIZE_TO_MEMORY = 1.5;
 
-export type TakeDeps = ResumeDeps & TrialDeps & Uses<'newToken' | 'confinements'>;
+export type TakeDeps = ResumeDeps & TrialDeps & Uses<'newToken' | 'confinements' | 'notes'>;
 
 export interface TakeOptions {
   /** The job ends at the checkpoint instead of running on, unless the trial restore fails. */

@@ -1,12 +1,16 @@
 /* Finds the changes at home that inotify does not report. */
 #include "barrier.h"
 
+#include <poll.h>
+
 #include "../covered.h"
 #include "changes.h"
 #include "invalidations.h"
 
-static void update_covered_nodes(void)
+void barrier_update_mounts(void)
 {
+	if (!covered_take_change())
+		return;
 	for (struct node *node = nodes_after(0); node != NULL; node = nodes_after(node->slot)) {
 		const struct name *name = node_name(node);
 		if (name == NULL)
@@ -22,7 +26,8 @@ static void update_covered_nodes(void)
 
 void barrier_run(enum barrier_extent extent)
 {
-	if (covered_take_change())
-		update_covered_nodes();
+	if (poll(&(struct pollfd){ covered_table_fd, POLLPRI, 0 }, 1, 0) > 0)
+		covered_reload();
+	barrier_update_mounts();
 	changes_check_unsure(extent == INSTALLED_FILES);
 }

@@ -7,4 +7,7 @@ enum barrier_extent { ALL_FILES, INSTALLED_FILES };
 /* Invalidates all of these that may have changed before now. */
 void barrier_run(enum barrier_extent extent);
 
+/* Updates the nodes on which home has mounted or unmounted something, as far as its mounts have been read. */
+void barrier_update_mounts(void);
+
 #endif

@@ -51,7 +51,7 @@ void changes_check_name(struct name *name)
 	errno = ENOENT;
 	int exists = !directory->is_covered && node_fd(directory) >= 0 &&
 	             file_state_at(directory->fd, name->text, &state) == 0;
-	if (node == NULL ? !exists && errno == ENOENT : exists && node_matches(node, &state))
+	if (node == NULL ? !exists && errno == ENOENT && !directory->is_covered : exists && node_matches(node, &state))
 		return;
 	if (node != NULL)
 		follow_node(name);

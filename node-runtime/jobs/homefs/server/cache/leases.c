@@ -71,6 +71,8 @@ static int is_leased(const struct name *name)
 static enum lease lease_of(const struct node *directory, const char *text, const struct node *node)
 {
 	int is_checked = node == NULL || S_ISDIR(node->identity.type) || S_ISREG(node->identity.type);
+	if (node != NULL && S_ISFIFO(node->identity.type))
+		return LEASE_NONE;
 	if (!directory->cache->is_system && (!is_checked || name_find_displaced(directory, text) != NULL))
 		return LEASE_NONE;
 	if (!directory->cache->is_system && paths_are_retried() && !is_leased(name_find(directory, text)))

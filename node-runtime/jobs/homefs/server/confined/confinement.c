@@ -1,56 +1,30 @@
-/* Checks each request of a confined host, and notes the refusals for jobs/home-services/refusals.ts. */
+/* Checks each request of a confined host, and notes the refusals. */
 #define _GNU_SOURCE
 #include "confinement.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "../../landlock.h"
-#include "../../process.h"
+#include "../notes.h"
 #include "grant-paths.h"
 #include "links.h"
-#include "native/io.h"
 
-/* The directory is on a tmpfs, where its size is 20 bytes for each entry. */
-enum { MAX_NOTE_BYTES = 4096, MAX_DIRECTORY_BYTES = 20 * 16384 };
 enum { EXCHANGE = 2 };
-
-static int notes = -1;
-
-void confinement_open(const char *path)
-{
-	if ((notes = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0)
-		die("cannot open %s: %s", path, strerror(errno));
-}
 
 void confinement_start(void)
 {
 	if (rule_count > 0)
-		landlock_restrict_self(notes);
+		landlock_restrict_self(notes_directory);
 }
 
-/* Adds the path to the job's notes of this kind. A job must not succeed because a note is lost, so that is fatal. */
 static void note(const struct request *request, const char *kind, const char *path)
 {
-	char name[32];
-	struct stat state;
-	snprintf(name, sizeof name, "%08x.%s", request->head->gid, kind);
-	int fd = openat(notes, name, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-	if (fd < 0 || fstat(notes, &state) < 0 || state.st_size > MAX_DIRECTORY_BYTES || fchmod(fd, 0600) < 0 ||
-	    fstat(fd, &state) < 0)
-		die("cannot note a refusal");
-	/* A job most likely leaves its first and its last new files behind. */
-	if (state.st_size >= MAX_NOTE_BYTES && strcmp(kind, "created") == 0 && ftruncate(fd, MAX_NOTE_BYTES / 2) == 0 &&
-	    write_all(fd, "?", 2) == 0)
-		state.st_size = 0;
-	if (state.st_size < MAX_NOTE_BYTES && write_all(fd, path, strlen(path) + 1) < 0)
-		die("cannot note a refusal: %s", strerror(errno));
-	close(fd);
+	(strcmp(kind, "read") == 0 ? note_failure : note_add)(request->head->gid, kind, path);
 }
 
 static int refuse(const struct request *request, const char *kind, const char *path)
@@ -230,11 +204,11 @@ int confinement_run(struct request *request, operation *run)
 		return run(request);
 	/* Another server of the user could otherwise move a directory between the check of a link and its creation. */
 	int concerns_links = has_second_node(request->head->opcode) || request->head->opcode == FUSE_SYMLINK;
-	while (concerns_links && flock(notes, LOCK_EX) < 0)
+	while (concerns_links && flock(notes_directory, LOCK_EX) < 0)
 		if (errno != EINTR)
 			return -errno;
 	int result = check_and_run(request, run);
 	if (concerns_links)
-		flock(notes, LOCK_UN);
+		flock(notes_directory, LOCK_UN);
 	return result;
 }

@@ -4,9 +4,6 @@
 
 #include "../request.h"
 
-/* Opens the directory in which the user's servers leave their notes for the agent. It needs root. */
-void confinement_open(const char *path);
-
 /* Call it as the user, before any thread starts. It does nothing unless she is confined. */
 void confinement_start(void);
 

@@ -159,6 +159,10 @@ int home_files_settle(char **args)
 		return fail("its home does not serve its files");
 	if (job.error != 0)
 		printf("unsaved %u %.*s\n", job.error, (int)strcspn(job.path, "\n"), job.path);
+	if (args[2] != NULL && (job.actions & HOMEFS_SHARES_FIFO)) {
+		fputs("it shares a FIFO with another job on its host\n", stderr);
+		return 1;
+	}
 	if (args[2] == NULL || job.lock_holders == 0)
 		return 0;
 	if (home_locks_list(job.id, args + 2, job.lock_holders, LIST_LOCKS) == job.lock_holders)

@@ -140,11 +140,13 @@ static int mount_by_kind(const struct spec *spec, const char *kind, const char *
 		return mask(spec, at);
 	if (strcmp(kind, "mfs") == 0 && bind_exactly(source, at, 0) == 0)
 		return 0; /* the bind has the flags of /mfs */
-	if (strcmp(kind, "empty") == 0 || strcmp(kind, "mfs") == 0)
-		return stat(at, &state) < 0 || !S_ISDIR(state.st_mode) ? 0
-		       : *data == 0                                    ? cover_with_empty(at, MS_RDONLY)
-		       : cover_with_empty(at, 0) < 0                   ? -1
-		                                                       : 1;
+	if ((strcmp(kind, "empty") == 0 || strcmp(kind, "mfs") == 0) && (stat(at, &state) < 0 || !S_ISDIR(state.st_mode)))
+		return 0;
+	if (strcmp(kind, "mfs") == 0)
+		return cover_with_empty(at, MS_RDONLY);
+	/* Only root can write there. A read-only mount would stay so in a migration, and hide writes from the server. */
+	if (strcmp(kind, "empty") == 0)
+		return *source != 0 ? bind_exactly(source, at, 0) : cover_with_empty(at, 0) < 0 ? -1 : *data != 0;
 	if (strcmp(kind, "proc") == 0 || strcmp(kind, "sysfs") == 0 || strcmp(kind, "devpts") == 0 || strcmp(kind, "tmpfs") == 0)
 		return mount(kind, at, kind, flags, data);
 	errno = EINVAL;
@@ -209,7 +211,7 @@ static int apply_mount(const struct spec *spec, char *line)
 		snprintf(at, sizeof at, "/proc/self/fd/%d", target);
 		int tree = strcmp(fields[0], "tree") == 0;
 		if (strcmp(fields[0], "empty") == 0)
-			result = make_mount_points(target, fields[4]) < 0 ? -1 : mount(NULL, at, NULL, MS_REMOUNT | MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL);
+			result = make_mount_points(target, fields[4]);
 		else
 			result = target < 0 ? -1 : tree ? tree_with_flags(target, (unsigned long)flags) : with_flags(at, (unsigned long)flags);
 		close(target);

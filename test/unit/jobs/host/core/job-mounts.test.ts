@@ -73,6 +73,16 @@ test('a mount that is not served is covered by an empty directory on every host,
   t.like(restoreMounts(spec, paths, ref).at(-1), { kind: 'empty', target: '/m/3' });
 });
 
+test("the directory that stands for a mount comes from home's volume for those, and no path leads out of it", (t) => {
+  const access = { ...files, volumes: [...files.volumes, { path: 'unserved', number: 7, isFile: false }] };
+  const sourceOf = (path: string) => {
+    const spec = jobSpec({ mounts: [...mounts, { path, readOnly: true, noexec: true, empty: true }], files: access });
+    return launchMounts(spec, paths, ref).find(({ target }) => target === path)?.source;
+  };
+  t.regex(sourceOf('/mnt/nas') ?? '', /\/7\/mnt\/nas$/);
+  t.is(sourceOf('/../../../../etc'), '');
+});
+
 test('a mount is encoded for the shim as one tab-separated record', (t) => {
   const [root] = launchMounts(jobSpec({ mounts }), paths, ref);
   t.is(root && mountRecord(root), 'bind\t/\t/\tnosuid,nodev\t');

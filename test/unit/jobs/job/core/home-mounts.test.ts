@@ -52,7 +52,8 @@ test('a FUSE or network mount is followed only if it holds a wanted path, and ne
   const table = parseMounts(`${MOUNTINFO}\n40 28 0:60 / /run/user/1000/gvfs rw - fuse.gvfsd-fuse gvfs rw`);
   const remote = (...wanted: string[]) =>
     chooseMounts(table, wanted).followed.flatMap((mount) => (mount.remote ? mount.path : []));
-  t.deepEqual(remote('/', '/home/alice', '/srvx', '/run/user/1000/gvfs/x'), []);
+  t.deepEqual(remote('/', '/home/alice', '/srvx'), []);
+  t.deepEqual(remote('/run/user/1000/gvfs/x'), ['/run/user/1000/gvfs']);
   t.deepEqual(remote('/home/alice/secret', '/srv/data/x'), ['/home/alice/secret', '/srv']);
 });
 

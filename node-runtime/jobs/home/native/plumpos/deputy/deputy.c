@@ -8,6 +8,7 @@
 
 #include "native/channel-table.h"
 #include "native/clock.h"
+#include "native/homefs-calls.h"
 #include "native/io.h"
 #include "native/tunnel.h"
 #include "batch-report.h"
@@ -78,6 +79,8 @@ static int receive(const struct stream_frame *frame)
 			signals_stop(frame->arg, &sources[CHANNEL_SIGNALS], local);
 	} else if (frame->type == STREAM_MODE) {
 		terminal_mode(local, frame->arg);
+	} else if (frame->type == STREAM_UNSAVED && frame->arg == HOMEFS_NOTED) {
+		ask_expect_failure();
 	} else if (frame->type == STREAM_UNSAVED) {
 		outputs_report_loss(frame->arg, frame->payload, frame->length);
 	} else if ((frame->type == STREAM_EXITED || frame->type == STREAM_OUTLIVED) && frame->length >= 24) {

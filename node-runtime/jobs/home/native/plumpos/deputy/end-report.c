@@ -38,8 +38,13 @@ static void describe_space(struct text *request)
 		text_record(request, "space=low");
 }
 
-/* A confined job has succeeded only if home has answered, and has refused it no read. */
-static int is_answered, has_failed_read;
+/* A job with a failing note has not succeeded. A confined job's host could hide that, so home must answer for it. */
+static int is_answered, is_noted, has_failure;
+
+void ask_expect_failure(void)
+{
+	is_noted = 1;
+}
 
 static void read_end_lines(int fd)
 {
@@ -50,7 +55,7 @@ static void read_end_lines(int fd)
 			batch_report_text("usage", line + 6);
 		else if (!is_answered && (is_failure || strncmp(line, "refusal ", 8) == 0))
 			warnings_raise(line + 8);
-		has_failed_read |= is_failure;
+		has_failure |= is_failure;
 	}
 	is_answered = 1;
 	warnings_flush();
@@ -58,9 +63,11 @@ static void read_end_lines(int fd)
 
 int ask_status_after_success(void)
 {
-	if (!services_are_confined() || is_answered)
-		return has_failed_read;
-	fprintf(stderr, "plumpos run: the agent cannot tell whether this confined job was refused a file\n");
+	if (has_failure || (!is_noted && (is_answered || !services_are_confined())))
+		return has_failure;
+	fputs(is_noted ? "plumpos run: the job could not reach a file, and the agent cannot tell which\n"
+	               : "plumpos run: the agent cannot tell whether this confined job was refused a file\n",
+	      stderr);
 	return FAILED;
 }
 
@@ -78,7 +85,9 @@ static void report_end(const struct job *job, int wait_status, int is_outlived, 
 		describe_space(&request);
 	if (is_outlived)
 		text_record(&request, "outlived=1");
-	for (int tries = keep_trying || (services_are_confined() && wait_status == 0) ? 150 : 1; tries > 0; tries--) {
+	int needs_answer = keep_trying || (services_are_confined() && wait_status == 0);
+	/* A job with a note fails in any case, so it waits only for as long as a restart of the agent takes. */
+	for (int tries = needs_answer ? 150 : is_noted ? 8 : 1; tries > 0; tries--) {
 		int fd = unix_connect(inner_run_socket(), 0);
 		int answered = fd >= 0 && send_request(fd, &request) == 0 && read_line(fd, line) >= 0;
 		if (answered)
@@ -104,7 +113,7 @@ void ask_ended(const struct job *job, int wait_status, int keep_trying)
 unsigned char ask_outlived(const struct job *job, int wait_status)
 {
 	report_end(job, wait_status, 1, 1);
-	unsigned char verdict = (unsigned char)(is_answered | has_failed_read << 1);
+	unsigned char verdict = (unsigned char)(is_answered | has_failure << 1);
 	/* The refusals of the background processes follow when those end. */
 	is_answered = 0;
 	return verdict;
@@ -113,6 +122,6 @@ unsigned char ask_outlived(const struct job *job, int wait_status)
 void ask_hand_over(unsigned char verdict)
 {
 	is_answered = verdict & 1;
-	has_failed_read = verdict >> 1;
+	has_failure = verdict >> 1;
 	is_handed_over = 1;
 }

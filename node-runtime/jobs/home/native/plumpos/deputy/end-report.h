@@ -19,4 +19,7 @@ int ask_status_after_success(void);
 /* Makes ask_ended do nothing, because another process has become the deputy. Its ask_outlived gives the verdict. */
 void ask_hand_over(unsigned char verdict);
 
+/* The job's host has reported that a note at home fails the job. */
+void ask_expect_failure(void);
+
 #endif

@@ -1,0 +1,25 @@
+/* Tells home what a job could not reach or was refused. jobs/home-services/refusals.ts words these notes. */
+#ifndef HOMEFS_NOTES_H
+#define HOMEFS_NOTES_H
+
+#include "../process.h"
+
+/* The directory that all servers of the user share, so that a note outlasts a migration. */
+extern int notes_directory;
+
+/* Call it as root. */
+void notes_open(const char *path, const struct account *account);
+
+/* Adds the path to the job's notes of this kind. A job must not succeed because a note is lost, so that is fatal. */
+void note_add(uint32_t job, const char *kind, const char *path);
+
+/* The same for a note that fails the job. */
+void note_failure(uint32_t job, const char *kind, const char *path);
+
+int notes_include(uint32_t job, const char *kind);
+int notes_fail(uint32_t job);
+
+/* Opens or creates a file in the directory, whatever the umask is. Returns -1 with errno. */
+int notes_open_file(const char *name, int flags);
+
+#endif

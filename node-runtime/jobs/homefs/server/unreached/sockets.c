@@ -1,0 +1,113 @@
+/*
+ * Only the kernel that has bound a socket file can connect to it. On every other member a connection is refused, which
+ * programs take as the sign to remove the file. See docs/internals/unreached.md.
+ */
+#define _GNU_SOURCE
+#include "sockets.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "../cache/host-cache.h"
+#include "../confined/grant-paths.h"
+#include "../deputies.h"
+#include "../entries.h"
+#include "../loans.h"
+#include "../notes.h"
+#include "claims.h"
+
+/* A datagram socket finds out whether the file is bound, and its listener notices nothing. */
+static int is_bound(int file)
+{
+	struct sockaddr_un address = { AF_UNIX, "" };
+	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	snprintf(address.sun_path, sizeof address.sun_path, "%d", file);
+	int is_found =
+		connect(fd, (struct sockaddr *)&address, sizeof address) == 0 || errno == EPROTOTYPE || errno == EPERM;
+	close(fd);
+	return is_found;
+}
+
+/* Root replaces the socket files of a job that it restores. */
+static int is_out_of_reach(const struct request *request, int file, const struct identity *identity)
+{
+	if (request->head->uid != getuid() || !is_bound(file))
+		return 0;
+	struct claim_owner owner = claim_owner_of(identity);
+	return owner.job == 0 || (owner.port != server_port && owner.job != request->head->gid);
+}
+
+void sockets_note_lookup(const struct request *request)
+{
+	char path[PATH_BYTES];
+	struct node *found = request->subject;
+	/* The host keeps the names of a system directory, so only its first job would get the note. */
+	if (!request->node->cache->is_system && is_out_of_reach(request, node_fd(found), &found->identity))
+		note_add(request->head->gid, "socket", job_path_of(found, NULL, path));
+}
+
+static int refuse_removal(const struct request *request, struct node *directory, const char *name)
+{
+	char path[PATH_BYTES];
+	struct file_state state;
+	if (directory == NULL || file_state_at(node_fd(directory), name, &state) < 0 || !S_ISSOCK(state.identity.type))
+		return 0;
+	int file = openat(directory->fd, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	int refuses = is_out_of_reach(request, file, &state.identity);
+	close(file);
+	if (refuses)
+		note_failure(request->head->gid, "listener", job_path_of(directory, name, path));
+	return refuses;
+}
+
+int sockets_remove(struct request *request)
+{
+	return refuse_removal(request, request->node, request->name) ? -EBUSY : entries_remove(request);
+}
+
+int sockets_rename(struct request *request)
+{
+	const struct fuse_rename2_in *in = request->body;
+	int replaces = request->head->opcode == FUSE_RENAME || in->flags == 0;
+	uint64_t directory = ((const struct fuse_rename_in *)request->body)->newdir;
+	if (replaces && refuse_removal(request, node_at(request->ticket.volume, directory), request->second))
+		return -EBUSY;
+	return entries_rename(request);
+}
+
+/* After the shutdown a program at home can send nothing more. What it has sent already is lost to the job. */
+static void turn_away(struct claim *claim)
+{
+	for (int fd; (fd = accept4(claim->held, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC)) >= 0; close(fd))
+		if (shutdown(fd, SHUT_RD) == 0 && recv(fd, &(char){ 0 }, 1, MSG_PEEK) > 0)
+			claim_fail(claim, claim->job, "message");
+}
+
+/* The server listens at home in the job's place. A name of over 100 bytes is too long for that. */
+int sockets_make_node(struct request *request)
+{
+	const struct fuse_mknod_in *in = request->body;
+	struct sockaddr_un address = { AF_UNIX, "" };
+	size_t length =
+		(size_t)snprintf(address.sun_path, sizeof address.sun_path, "%d/%s", request->fd, request->name);
+	if (!S_ISSOCK(in->mode) || length >= sizeof address.sun_path || !deputy_runs(request->head->gid))
+		return entries_make_node(request);
+	int fd = claims_have_room() ? socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0) : -1;
+	if (fd < 0)
+		return -ENFILE;
+	umask((in->umask | ~in->mode) & 0777);
+	int status = bind(fd, (struct sockaddr *)&address, sizeof address) < 0 ? -1 : listen(fd, SOMAXCONN);
+	int result = status < 0 && errno == EADDRINUSE ? -EEXIST : entries_answer_if_made(request, status);
+	struct claim *claim = result < 0 ? NULL : claim_add(request->head->gid, request->subject, turn_away);
+	if (claim == NULL) {
+		close(fd);
+		return result;
+	}
+	claim->held = fd;
+	claim_take_record(claim);
+	return result;
+}
