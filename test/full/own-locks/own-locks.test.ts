@@ -22,7 +22,8 @@ nativeTest("with --own-hostname, GNU parallel's sem keeps the jobs of a sweep ap
   const job = `#!/bin/sh
 export PARALLEL_HOME=$PWD XDG_CACHE_HOME=$PWD
 exec sem --will-cite --fg --id counter 'n=$(cat count); sleep 1; echo $((n + 1)) >count'`;
-  const sweep = 'plumpos batch --own-hostname ./job ::: 1 2 3 4 5 6';
+  // sem removes its lock file before it unlocks it, so three jobs can race even if every call is answered right.
+  const sweep = 'for pair in 1 2 3; do plumpos batch --own-hostname ./job ::: 1 2; done';
   t.is(await userShell(lab, 'sem')(`${scriptFile('job', job)}echo 0 >count; ${sweep}; cat count`), '6');
 });
 
@@ -65,6 +66,10 @@ const LMDB_CASES = {
   'a writer fails whose mutex reaches home during a transaction there': [
     { a_head: '?1 open begin +2 ?b.ended commit', b_n2: 'open begin +1 ?2 flush commit' },
     'a',
+  ],
+  'a writer that creates a file during its transaction leaves no other one waiting': [
+    { a_n1: 'open read begin +1 ?2 commit +3', b_n2: '?1 open +2 ?3 close open begin commit' },
+    'a b',
   ],
   'a writer at home goes on from the commit of a node': [
     { a_head: `open +1 ?2 ${PUT} +3`, b_n2: `?1 open ${PUT} +2 ?3` },

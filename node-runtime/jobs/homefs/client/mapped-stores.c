@@ -41,49 +41,43 @@ static int changes_name(uint32_t opcode)
 	       opcode == FUSE_UNLINK || opcode == FUSE_RMDIR;
 }
 
-/*
- * A new file can be a marker for results in a mapping. A locked file is no reason for that flush, which would send the
- * mutex of an LMDB transaction home, where the next writer would wait for it for ever.
- */
-static int may_create_marker(uint32_t opcode, uint32_t job, const uint8_t *rights)
+/* A new file can be a marker for results in a mapping. */
+static int creates_name(uint32_t opcode)
 {
-	if (opcode != FUSE_CREATE && opcode != FUSE_MKNOD && opcode != FUSE_MKDIR)
-		return 0;
-	LIST_EACH (link, &mappable_handles) {
-		const struct mappable_handle *handle = LIST_ITEM(link, struct mappable_handle, link);
-		if (handle->job == job && handle->file->chunk_count > 0 && !(rights[handle->file->slot] & RIGHT_LOCKED))
-			return 1;
-	}
-	return 0;
+	return opcode == FUSE_CREATE || opcode == FUSE_MKNOD || opcode == FUSE_MKDIR;
 }
 
-/* A store needs a cached page, and each of those has a baseline. */
-static uint64_t cached_bytes(uint32_t job, unsigned volume)
+/* `spared` is NULL, or has the rights of all nodes if locked files are to be left alone. */
+static int is_spared(const struct tracked_file *file, const uint8_t *spared)
 {
-	uint64_t bytes = 0;
-	LIST_EACH (link, &mappable_handles) {
-		const struct mappable_handle *handle = LIST_ITEM(link, struct mappable_handle, link);
-		if (handle->job == job && handle->file->volume == volume)
-			bytes += (uint64_t)handle->file->chunk_count * CHUNK_BYTES;
-	}
-	return bytes;
+	return spared != NULL && (spared[file->slot] & RIGHT_LOCKED);
 }
 
 /*
  * Returns 0 if the job has no stores on the volume. A sync costs nothing while the volume is clean, but it also sends
  * the stores of other jobs. While that has cost more, the job's own files are dropped, which writes them back too.
  */
-static int add_flush(uint32_t queue, uint32_t job, unsigned volume)
+static int add_flush(uint32_t queue, uint32_t job, unsigned volume, const uint8_t *spared)
 {
-	uint64_t bytes = cached_bytes(job, volume);
-	struct volume_flush flush = { .queue = queue, .syncs = foreign_bytes[volume] < bytes };
+	uint64_t bytes = 0;
+	int may_sync = 1;
+	/* A store needs a cached page, and each of those has a baseline. */
+	LIST_EACH (link, &mappable_handles) {
+		const struct mappable_handle *handle = LIST_ITEM(link, struct mappable_handle, link);
+		if (handle->file->volume == volume && is_spared(handle->file, spared))
+			may_sync &= handle->file->chunk_count == 0;
+		else if (handle->file->volume == volume && handle->job == job)
+			bytes += (uint64_t)handle->file->chunk_count * CHUNK_BYTES;
+	}
+	struct volume_flush flush = { .queue = queue, .syncs = may_sync && foreign_bytes[volume] < bytes };
 	struct frame frame = { .type = FRAME_FLUSH, .volume = (uint8_t)volume, .length = sizeof flush };
 	if (bytes == 0)
 		return 0;
-	foreign_bytes[volume] -= flush.syncs ? 0 : bytes;
+	foreign_bytes[volume] -= foreign_bytes[volume] < bytes ? 0 : bytes;
 	LIST_EACH (link, &mappable_handles) {
 		const struct mappable_handle *handle = LIST_ITEM(link, struct mappable_handle, link);
-		if (!flush.syncs && handle->job == job && handle->file->volume == volume)
+		if (!flush.syncs && handle->job == job && handle->file->volume == volume &&
+		    !is_spared(handle->file, spared))
 			page_drops_add_to(queue, volume, handle->file->slot, 0, 0);
 	}
 	queues_add(queue, &frame, &flush);
@@ -105,15 +99,15 @@ void mapped_stores_note_writeback(const struct tracked_file *file, uint32_t byte
 
 int mapped_stores_postpone(unsigned volume, const struct fuse_in_header *head, const uint8_t *rights)
 {
-	if (!is_change(head->opcode) || list_is_empty(&mappable_handles) || own_calls_include(head))
+	int creates = creates_name(head->opcode);
+	if (!(creates || changes_name(head->opcode)) || list_is_empty(&mappable_handles) || own_calls_include(head))
 		return 0;
-	uint32_t job = job_of(head->pid);
-	if (!changes_name(head->opcode) && !may_create_marker(head->opcode, job, rights))
-		return 0;
-	uint32_t queue = queues_create();
+	/* If the mutex of an LMDB transaction reached home, the next writer would wait for it for ever. */
+	const uint8_t *spared = creates ? rights : NULL;
+	uint32_t queue = queues_create(), job = job_of(head->pid);
 	unsigned flushes = 0;
 	for (unsigned each = 0; each < device_count; each++)
-		flushes += (unsigned)add_flush(queue, job, each);
+		flushes += (unsigned)add_flush(queue, job, each, spared);
 	if (flushes == 0)
 		return 0;
 	struct postponed *postponed = allocate(sizeof *postponed + head->len);
