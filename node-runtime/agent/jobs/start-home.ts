@@ -75,7 +75,7 @@ export function startHome(services: AsyncDisposableStack, deps: JobsDeps, parts:
       balance,
       captures: withFaults('home', copies),
       ...(parts.checkpoints && { checkpoints: parts.checkpoints }),
-      journal: withDeputyLinks(journal, PATHS.run, recovered),
+      journal: withDeputyLinks(journal, PATHS.run, self, recovered),
       memory: memberFileOf(deps),
       relay,
       network: networksOf(deps),

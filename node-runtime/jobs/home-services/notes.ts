@@ -20,8 +20,7 @@ const UNREACHED: Readonly<Record<string, (file: string) => string>> = {
   fifo: (fifo) => `the job fails, because the FIFO ${fifo} was also open on another PC (${STAY})`,
   listener: (socket) =>
     `the job fails, because it tried to remove the socket ${socket}, on which a program on another PC listens (${STAY})`,
-  message: (socket) =>
-    `the job fails, because it missed data that a program at home sent to its socket ${socket} (${STAY})`,
+  client: (socket) => `the job fails, because a program at home needed its socket ${socket} (${STAY})`,
 };
 
 function wordHint(socket: string): string {

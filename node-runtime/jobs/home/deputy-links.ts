@@ -1,25 +1,31 @@
 // Tells the file servers which process is each job's deputy. jobs/homefs/server/deputies.c reads the links.
-import { chmodSync, mkdirSync, symlinkSync } from 'node:fs';
+import { chmodSync, mkdirSync, renameSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { removeFile } from '../../system/linux/files/remove-file.ts';
 import { sharedDirectory } from '../home-services/file-traffic.ts';
 import { currentDeputy, type Job } from '../job/core/job.ts';
+import { hasEnded } from '../job/core/job-state.ts';
 import type { Journal } from './core/job-table.ts';
 
 /**
  * Keeps a symbolic link from a job's id to its deputy's PID for as long as the journal has the job, which is from
  * before its first copy until after its last. The links are in RAM, so they are written synchronously.
+ * The word `home` follows while a copy of the job may have files open at home without a server.
  * @param run the agent's directory below /run
  */
-export function withDeputyLinks(journal: Journal, run: string, recovered: readonly Job[]): Journal {
+export function withDeputyLinks(journal: Journal, run: string, self: string, recovered: readonly Job[]): Journal {
   const directory = path.join(sharedDirectory(run), 'deputies');
-  const pids = new Map<string, number>();
+  const targets = new Map<string, string>();
   const link = (job: Job): void => {
-    const { pid } = currentDeputy(job);
-    if (pids.get(job.id) === pid) return;
-    removeFile(path.join(directory, job.id));
-    symlinkSync(`${pid}`, path.join(directory, job.id));
-    pids.set(job.id, pid);
+    const isAtHome = job.local || (!hasEnded(job) && job.staleCopies.some(({ member }) => member === self));
+    const target = `${currentDeputy(job).pid}${isAtHome ? ' home' : ''}`;
+    if (targets.get(job.id) === target) return;
+    // A server takes a job without a link for ended, so the link is replaced in one step.
+    const next = path.join(directory, 'next');
+    removeFile(next);
+    symlinkSync(target, next);
+    renameSync(next, path.join(directory, job.id));
+    targets.set(job.id, target);
   };
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   chmodSync(directory, 0o711);
@@ -32,7 +38,7 @@ export function withDeputyLinks(journal: Journal, run: string, recovered: readon
       await journal.put(job, durable);
     },
     async remove(id) {
-      pids.delete(id);
+      targets.delete(id);
       removeFile(path.join(directory, id));
       await journal.remove(id);
     },

@@ -33,7 +33,19 @@ test.serial('a job fails if it misses data that a program at home has sent to it
   const send = `python3 -c 'import socket; client = socket.socket(socket.AF_UNIX); client.connect("s"); client.send(b"x")'`;
   const { status, stderr } = await withListener(until(`${send} 2>/dev/null`), 'plumpos run --on n1');
   t.is(status, 1);
-  t.regex(stderr, /missed data that a program at home sent to its socket \S+\/s /);
+  t.regex(stderr, /a program at home needed its socket \S+\/s /);
+});
+
+test.serial('a job fails if a program at home waits for it to speak first', async (t) => {
+  const read = `python3 -c 'import socket; client = socket.socket(socket.AF_UNIX); client.connect("s"); client.recv(1)'`;
+  const { status, stderr } = await withListener(read, 'plumpos run --on n1');
+  t.is(status, 1);
+  t.regex(stderr, /a program at home needed its socket/);
+});
+
+test.serial('the next job may remove the socket of a killed one at once', async (t) => {
+  const script = `plumpos run --on n1 ${LISTENER} & ${until('[ -e bound ]')}; kill -KILL $!; wait; plumpos run --on n2 rm s`;
+  t.like(await inNewDirectory(script), { status: 0 });
 });
 
 test.serial('the socket of a job stays in use through its moves, and is stale once the job is killed', async (t) => {
@@ -92,11 +104,25 @@ test.serial('a FIFO within a job works through moves and a checkpoint, and for t
   t.like(await inNewDirectory(script), { status: 0, stdout: '1\n2\n', stderr: '' });
 });
 
-test.serial('a job that has moved with an open FIFO fails when a reader at home joins', async (t) => {
-  const job = `exec 3<>pipe; touch opened; ${until('[ -e go ]')}; echo result >&3`;
-  const script = `mkfifo pipe; plumpos run --on n1,n2 sh -c '${job}' & ${until('[ -e opened ]')}
-    plumpos migrate $! head >/dev/null; cat pipe; touch go; wait $!`;
-  const { status, stderr } = await inNewDirectory(script);
-  t.not(status, 0);
-  t.is(stderr.match(FIFO_NOTE)?.length, 1, stderr);
+const HOLDER = `sh -c 'exec 3<>pipe; touch opened; ${until('[ -e go ]')}; echo result >&3'`;
+const SAVE = `id=$(plumpos checkpoint --stop --json $! | grep -o '"id": *"[0-9a-f]*' | tail -c 9)`;
+
+for (const [what, start, step] of [
+  ['has moved', '--on n1,n2', 'plumpos migrate $! head >/dev/null'],
+  ['has left home', '--home', 'plumpos migrate $! n1 >/dev/null'],
+  ['is resumed', '--on n1', `${SAVE}; plumpos resume --on n2 $id & ${until('plumpos ps | grep -q "n2.*running"')}`],
+])
+  test.serial(`a job that ${what} with an open FIFO fails when a reader at home joins`, async (t) => {
+    const script = `mkfifo pipe; plumpos run ${start} ${HOLDER} & ${until('[ -e opened ]')}; ${step}`;
+    const { status, stderr } = await inNewDirectory(`${script}\ncat pipe; touch go; wait $!`);
+    t.not(status, 0);
+    t.is(stderr.match(FIFO_NOTE)?.length, 1, stderr);
+  });
+
+test.serial('a job fails if it opens a FIFO with which another one has left its node', async (t) => {
+  const { stdout } = await inNewDirectory(`mkfifo pipe
+    plumpos run --home sh -c '${until('[ -e moved ]')}; exec 3<>pipe; touch opened; read line <&3' &
+    ${until('plumpos migrate $! n1 >/dev/null 2>&1')}; touch moved; ${until('[ -e opened ]')}; plumpos migrate $! n2 >/dev/null
+    plumpos run --on n1 sh -c 'echo result 1<>pipe'; echo $?; wait $!; echo $?`);
+  t.is(stdout, '1\n143\n');
 });

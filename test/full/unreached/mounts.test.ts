@@ -49,6 +49,7 @@ for (const script of [
   'find . -xdev',
   'ls /run; ! test -e /run/systemd; id -un',
   'PATH="$DATA/bin:$DATA/current:$DATA/none:$PATH"; env true',
+  'test -L "$DATA/current"; test "$(readlink -f "$DATA/current")" = "$DATA/bin"',
   'test -d "$DATA/bin"; ! test -e "$DATA/none"; ls "$DATA/empty"',
 ])
   test.serial(`a job that only passes by succeeds: ${script}`, async (t) => {
@@ -128,7 +129,8 @@ for (const [where, mount] of [
     await asRoot(`mount --bind /home/alice/mounts/real ${mount}; touch /home/alice/mounts/mounted`);
     t.is((await job).stdout, `plumpos run: warning: ${noteFor(mount)}\n`);
     t.like(await count('--on n1', mount), counted);
-    await asRoot(`umount -l ${mount}`);
+    await asRoot(`umount -l ${mount}; rmdir ${mount}`);
+    await sh.until(withData(`plumpos run --on n1 sh -c 'test -d "$DATA" || echo gone'`, mount), 'gone');
   });
 
 test.serial("GNOME's shares fail a job only while there are any, and can be listed", async (t) => {
@@ -139,7 +141,8 @@ test.serial("GNOME's shares fail a job only while there are any, and can be list
   t.like(await count('--on n1', SHARES), { status: 0, stdout: '0\n', stderr: '' });
   await sh('mkdir shares/nas; cp real/*.csv shares/nas');
   t.like(await count('--on n1', `${SHARES}/nas`), failed(noteFor(SHARES)));
-  t.like(await sh.try(probe), { status: 0, stdout: '', stderr: '' });
+  t.like(await sh.try(probe), { status: 0, stdout: 'gvfs\n', stderr: '' });
+  t.like(await sh.try("plumpos run --on n1 sh -c ': /run/user/*/gvfs/*'"), failed(noteFor(SHARES)));
   await sh(`plumpos mounts --add ${SHARES}`);
   t.like(await count('--on n1', `${SHARES}/nas`), counted);
   await sh(`plumpos mounts --remove ${SHARES} 2>&1; fusermount3 -uz ${SHARES}`);
@@ -149,9 +152,10 @@ test.serial('a mount that hangs fails the job that looks into it, and stalls no 
   const frozen = '/home/alice/mounts/frozen';
   const pid =
     await sh(`bindfs -f --no-allow-other real frozen >/dev/null 2>&1 </dev/null & ${until('[ -e frozen/bin ]')}
-    kill -STOP $!; echo $!`);
+    kill -STOP $!; sleep 1.5; echo $!`);
   t.teardown(() => sh(`kill -CONT ${pid}; fusermount3 -uz frozen`));
-  const looking = count('--on n1', frozen);
+  // The command must not name the mount, or it would wait at home as a plain one does.
+  const looking = sh.try(withData("plumpos run --on n1 sh -c 'printenv DATA | xargs ls 2>/dev/null; true'", frozen));
   const passing = `plumpos run --on n1 sh -ec 'ls -l; df; test -d "$DATA/bin"'`;
   t.like(await sh.try(withData(passing)), { status: 0, stderr: '' });
   t.like(await looking, failed(noteFor(frozen)));

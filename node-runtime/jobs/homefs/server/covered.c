@@ -170,3 +170,11 @@ const char *covered_mount_of(const char *path)
 			deepest = mounts[i].point;
 	return deepest;
 }
+
+int covered_leads_to_mount(const char *path)
+{
+	for (size_t i = 0; i < mount_count; i++)
+		if (below(mounts[i].point, path) != NULL)
+			return 1;
+	return 0;
+}

@@ -17,6 +17,9 @@ void covered_reload(void);
 /* Returns the mount point above a path at home. It is valid until the mounts are read again. */
 const char *covered_mount_of(const char *path);
 
+/* Whether something is mounted on the path or below it. */
+int covered_leads_to_mount(const char *path);
+
 /* Returns whether the mount points that were read have changed since the last call. */
 int covered_take_change(void);
 

@@ -8,6 +8,7 @@
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -21,13 +22,27 @@ void deputies_open(const char *parent)
 	directory = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
 }
 
-/* Returns 0 if the job has no link. */
-static long deputy_of(uint32_t job)
+enum { LINK_BYTES = 32 };
+
+/* The link has the deputy's PID, and perhaps a word after it. It is empty if the job has none. */
+static const char *link_of(uint32_t job, char text[LINK_BYTES])
 {
-	char name[16], pid[16] = "";
+	char name[16];
 
 	snprintf(name, sizeof name, "%08x", job);
-	return readlinkat(directory, name, pid, sizeof pid - 1) < 0 ? 0 : strtol(pid, NULL, 10);
+	ssize_t length = readlinkat(directory, name, text, LINK_BYTES - 1);
+	text[length < 0 ? 0 : length] = 0;
+	return text;
+}
+
+static long deputy_of(uint32_t job)
+{
+	return strtol(link_of(job, (char[LINK_BYTES]){ 0 }), NULL, 10);
+}
+
+int deputy_has_copy_at_home(uint32_t job)
+{
+	return strstr(link_of(job, (char[LINK_BYTES]){ 0 }), "home") != NULL;
 }
 
 /* Unlike a signal, a pidfd tells a zombie from a process that runs. */

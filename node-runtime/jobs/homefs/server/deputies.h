@@ -13,4 +13,7 @@ int deputy_is_gone(uint32_t job);
 /* Whether the job exists and has a live deputy. */
 int deputy_runs(uint32_t job);
 
+/* Whether a copy of the job may have home's files open without a server. */
+int deputy_has_copy_at_home(uint32_t job);
+
 #endif

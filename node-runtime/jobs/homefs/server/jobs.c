@@ -19,17 +19,17 @@ static int describe_job(struct homefs_job *job, uint32_t caller)
 
 	if ((actions & HOMEFS_OWN_LOCKS) && mapped_locks_are_queued(id))
 		return -EAGAIN;
-	claims_check();
 	job_records_describe(id, job);
-	if (is_own && job->error == 0 && notes_fail(id))
-		job->error = HOMEFS_NOTED;
-	job->actions = fifos_are_shared(id) ? HOMEFS_SHARES_FIFO : 0;
 	job->mappable_files = handles_count_mappable(id);
 	job->lock_holders = handover_count(id, (actions & HOMEFS_OWN_LOCKS) != 0);
+	job->actions = fifos_are_shared(id) ? HOMEFS_SHARES_FIFO : 0;
+	claims_check();
 	if ((actions & HOMEFS_FORGET) || ((actions & HOMEFS_FORGET_IF_FLUSHED) && job->mappable_files == 0)) {
 		job_records_forget(id);
 		claims_end(id);
 	}
+	if (is_own && job->error == 0 && notes_fail(id))
+		job->error = HOMEFS_NOTED;
 	return 0;
 }
 

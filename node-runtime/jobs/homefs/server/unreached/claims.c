@@ -14,6 +14,7 @@
 #include "../loans.h"
 #include "../notes.h"
 #include "native/clock.h"
+#include "native/io.h"
 
 enum { MAX_CLAIMS = 4096, INTERVAL_MS = 200, NAME_BYTES = 40 };
 
@@ -37,6 +38,7 @@ static void end(struct claim *claim)
 {
 	char name[NAME_BYTES];
 	close(claim->held);
+	close(claim->client);
 	if (claim->record >= 0)
 		unlinkat(notes_directory, record_name(&claim->identity, name), 0);
 	close(claim->record);
@@ -70,7 +72,7 @@ struct claim *claim_add(uint32_t job, struct node *node, void (*check)(struct cl
 		return NULL;
 	struct claim *claim = allocate(sizeof *claim);
 	*claim = wanted;
-	claim->held = claim->record = -1;
+	claim->held = claim->client = claim->record = -1;
 	list_add(&claims, &claim->link);
 	claim_count++;
 	return claim;
@@ -79,7 +81,7 @@ struct claim *claim_add(uint32_t job, struct node *node, void (*check)(struct cl
 int claim_take_record(struct claim *claim)
 {
 	char name[NAME_BYTES];
-	struct claim_owner owner = { claim->job, server_port };
+	struct claim_owner owner = { claim->job, claim->is_restored ? 0 : server_port };
 	if (claim->record >= 0)
 		return 1;
 	int fd = notes_open_file(record_name(&claim->identity, name), O_WRONLY);
@@ -95,9 +97,18 @@ struct claim_owner claim_owner_of(const struct identity *identity)
 	char name[NAME_BYTES];
 	struct claim_owner owner;
 	int fd = openat(notes_directory, record_name(identity, name), O_RDONLY | O_CLOEXEC);
-	int is_owned = fd >= 0 && read(fd, &owner, sizeof owner) == sizeof owner && deputy_runs(owner.job);
+	/* A server that is killed leaves its records behind, but not their locks. */
+	int is_owned = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) < 0 && read(fd, &owner, sizeof owner) == sizeof owner;
 	close(fd);
 	return is_owned ? owner : (struct claim_owner){ 0 };
+}
+
+void claim_note_move(const struct claim *claim)
+{
+	char name[NAME_BYTES];
+	int fd = openat(notes_directory, record_name(&claim->identity, name), O_WRONLY | O_CLOEXEC);
+	write_all(fd, &(struct claim_owner){ .job = claim->job }, sizeof(struct claim_owner));
+	close(fd);
 }
 
 void claim_fail(const struct claim *claim, uint32_t job, const char *kind)
@@ -112,10 +123,11 @@ void claims_check(void)
 	LIST_EACH (link, &claims) {
 		struct claim *claim = LIST_ITEM(link, struct claim, link);
 		int runs = deputy_runs(claim->job);
+		claim->is_ending = is_removed(claim->file);
 		if (runs)
 			claim->check(claim);
 		/* A job that a FIFO has failed may wait for it even after its removal, and still has to be ended. */
-		if (!runs || (is_removed(claim->file) && !notes_fail(claim->job)))
+		if (!runs || (claim->is_ending && !notes_fail(claim->job)))
 			end(claim);
 	}
 }
@@ -132,7 +144,12 @@ long claims_check_if_due(void)
 
 void claims_end(uint32_t job)
 {
-	LIST_EACH (link, &claims)
-		if (LIST_ITEM(link, struct claim, link)->job == job)
-			end(LIST_ITEM(link, struct claim, link));
+	LIST_EACH (link, &claims) {
+		struct claim *claim = LIST_ITEM(link, struct claim, link);
+		if (claim->job != job)
+			continue;
+		claim->is_ending = 1;
+		claim->check(claim);
+		end(claim);
+	}
 }

@@ -11,14 +11,20 @@ struct claim {
 	struct identity identity;
 	/* The file with O_PATH, what the server has open in the job's place or -1, and the locked record or -1. */
 	int file, held, record;
-	/* Until then, the job's own old copy may have the file open at home. */
-	long long quiet_until;
+	/* Root has restored the job here, perhaps only for a trial. */
+	int is_restored;
+	/* For a socket: a connection that its client has not closed or -1, and when it must have done so. */
+	int client;
+	long long client_deadline;
+	/* This is the last check. */
+	int is_ending;
 	/* It is called five times a second, and before a job's end. */
 	void (*check)(struct claim *claim);
 };
 
 /* The claim that has the record of a file, which all servers of the user can read. Its job is 0 if there is none. */
 struct claim_owner {
+	/* The port is that of its server, or 0 once the job may be on another host. */
 	uint32_t job, port;
 };
 
@@ -32,8 +38,11 @@ struct claim *claim_add(uint32_t job, struct node *node, void (*check)(struct cl
 /* Returns whether the claim has the record of its file now. */
 int claim_take_record(struct claim *claim);
 
-/* A job that has ended owns nothing. */
+/* The job may just have ended. */
 struct claim_owner claim_owner_of(const struct identity *identity);
+
+/* Call it if another server has the record for the same job. */
+void claim_note_move(const struct claim *claim);
 
 int claims_are_alike(const struct claim *one, const struct claim *other);
 

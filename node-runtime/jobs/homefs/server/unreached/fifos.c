@@ -14,14 +14,18 @@
 #include "../loans.h"
 #include "../notes.h"
 #include "claims.h"
-#include "native/clock.h"
 
-enum { OLD_COPY_MS = 10000 };
-
+/* Unlike a read, tee(2) leaves the data to the program for which it is meant. */
 static int has_writer(int reading_end)
 {
-	ssize_t count = reading_end < 0 ? 0 : read(reading_end, &(char){ 0 }, 1);
-	return count > 0 || (count < 0 && errno == EAGAIN);
+	int copy[2];
+	if (reading_end < 0 || pipe2(copy, O_CLOEXEC) < 0)
+		return 0;
+	ssize_t count = tee(reading_end, copy[1], 1, SPLICE_F_NONBLOCK);
+	int is_found = count > 0 || (count < 0 && errno == EAGAIN);
+	close(copy[0]);
+	close(copy[1]);
+	return is_found;
 }
 
 /*
@@ -55,11 +59,15 @@ static void check(struct claim *claim)
 		claim->held = -1;
 		return fence_report_stuck(claim->job);
 	}
-	if (claim_take_record(claim))
-		return time_until(claim->quiet_until) == 0 && is_open_at_home(claim) ? fail_jobs_of_host(claim)
-		                                                                     : (void)0;
+	if (claim_take_record(claim)) {
+		if (!deputy_has_copy_at_home(claim->job) && is_open_at_home(claim))
+			fail_jobs_of_host(claim);
+		return;
+	}
 	struct claim_owner owner = claim_owner_of(&claim->identity);
-	if (owner.job == 0 || owner.job == claim->job || owner.port == server_port)
+	if (owner.job == claim->job && owner.port != 0)
+		claim_note_move(claim);
+	if (owner.job == claim->job || owner.port == server_port || !deputy_runs(owner.job))
 		return;
 	claim_fail(claim, owner.job, "fifo");
 	fail_jobs_of_host(claim);
@@ -72,31 +80,19 @@ void fifos_note_lookup(const struct request *request)
 		wire_send(frame, request->head, sizeof *request->head, NULL, 0);
 }
 
-static void leave_alone(struct claim *claim)
-{
-	(void)claim;
-}
-
-/*
- * Root restores a job. Unless a server knows the FIFO already, the job's old copy at home still has it open, and goes
- * on running if this is only the trial of a checkpoint.
- */
 void fifos_note_open(struct node *node, const struct fuse_in_header *lookup)
 {
 	char path[PATH_MAX];
 	uint32_t job = lookup->gid;
 	if (node == NULL || !S_ISFIFO(node->identity.type) || !deputy_runs(job))
 		return;
-	struct claim *claim = claim_add(job, node, leave_alone);
-	if (claim == NULL) {
-		job_records_path(node->volume, node_fd(node), path, sizeof path);
-		note_failure(job, "fifo", path);
-	} else if (lookup->uid == 0 && claim_owner_of(&node->identity).job != job) {
-		claim->quiet_until = monotonic_ms() + OLD_COPY_MS;
-	} else {
-		claim->check = check;
-		check(claim);
+	struct claim *claim = claim_add(job, node, check);
+	if (claim != NULL) {
+		claim->is_restored |= lookup->uid == 0;
+		return check(claim);
 	}
+	job_records_path(node->volume, node_fd(node), path, sizeof path);
+	note_failure(job, "fifo", path);
 }
 
 int fifos_are_shared(uint32_t job)

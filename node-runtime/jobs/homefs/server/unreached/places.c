@@ -39,23 +39,29 @@ struct place *place_at(uint64_t id)
 	return id >= MAX_NODES && id - MAX_NODES < place_count ? &places[id - MAX_NODES] : NULL;
 }
 
-struct place *place_named(const char *path)
+struct place *place_named(const char *path, const char *target)
 {
 	for (struct place *place = places; place < places + place_count; place++)
-		if (strcmp(place->path, path) == 0)
+		if (strcmp(place->path, path) == 0 && strcmp(place->target, target) == 0)
 			return place;
 	return NULL;
 }
 
-/* A mount may hang, so its top directory has made-up attributes. With the present time, nothing seems up to date. */
-struct place *place_add(const char *path)
+static char *copy_of(const char *text)
 {
-	struct place *place = place_named(path);
+	return memcpy(allocate(strlen(text) + 1), text, strlen(text));
+}
+
+/* A mount may hang, so its top directory has made-up attributes. With the present time, nothing seems up to date. */
+struct place *place_add(const char *path, const char *target)
+{
+	struct place *place = place_named(path, target);
 	uint64_t now = (uint64_t)time(NULL);
 	if (place != NULL || place_count == MAX_PLACES)
 		return place;
 	place = &places[place_count++];
-	place->path = memcpy(allocate(strlen(path) + 1), path, strlen(path));
+	place->path = copy_of(path);
+	place->target = copy_of(target);
 	place->attributes = (struct fuse_attr){ .ino = place_id(place), .mode = S_IFDIR | 0555, .nlink = 1 };
 	place->attributes.atime = place->attributes.mtime = place->attributes.ctime = now;
 	return place;

@@ -1,13 +1,15 @@
-/* The directories that stand for those of home's mounts that a job does not get. They have no node. */
+/* The directories and symbolic links that stand for those of home's mounts that a job does not get. They have no node.
+ */
 #ifndef HOMEFS_PLACES_H
 #define HOMEFS_PLACES_H
 
 #include "../../protocol.h"
 
 struct place {
-	char *path;
+	/* The target is empty for a directory. */
+	char *path, *target;
 	struct fuse_attr attributes;
-	/* The host has a mount of a job on it or below it, so it must go on existing. */
+	/* The host has mounted something on it or below it for a job. */
 	int is_pinned;
 };
 
@@ -25,10 +27,10 @@ const char *shares_directory(void);
 
 /* Each returns NULL if there is none. */
 struct place *place_at(uint64_t id);
-struct place *place_named(const char *path);
+struct place *place_named(const char *path, const char *target);
 
 /* Returns the one that exists already, or NULL if there are too many. */
-struct place *place_add(const char *path);
+struct place *place_add(const char *path, const char *target);
 
 uint64_t place_id(const struct place *place);
 

@@ -20,7 +20,6 @@
 #include "../file-state.h"
 #include "native/clock.h"
 #include "native/io.h"
-#include "places.h"
 
 enum { MAX_PROBES = 256 };
 
@@ -53,23 +52,22 @@ static enum finding_kind list_names(int directory, struct finding *finding)
 	return length < 0 ? FOUND_CONTENTS : FOUND_DIRECTORY;
 }
 
-/* O_DIRECTORY makes an automounter mount the directory. A link must not lead the host into a hidden one. */
+/* O_DIRECTORY makes an automounter mount the directory. The job follows links itself, among its own mounts. */
 static enum finding_kind examine(const struct question *question, struct finding *finding)
 {
-	struct open_how how = { O_PATH | (question->lists ? O_DIRECTORY : 0), .resolve = RESOLVE_NO_MAGICLINKS };
+	struct open_how how = { O_PATH | O_NOFOLLOW | (question->lists ? O_DIRECTORY : 0),
+		                .resolve = RESOLVE_NO_SYMLINKS };
 	struct file_state state;
-	char link[32], target[PATH_MAX] = "";
 	int fd = (int)syscall(SYS_openat2, AT_FDCWD, question->path, &how, sizeof how);
 	if (fd < 0 || file_state_at(fd, "", &state) < 0) {
 		finding->error = errno;
 		return FOUND_ERROR;
 	}
-	snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-	if (!S_ISDIR(state.identity.type) || readlink(link, target, sizeof target - 1) < 0 ||
-	    sight_of(target) != SIGHT_SHOWN)
-		return FOUND_CONTENTS;
 	finding->attributes = state.attributes;
-	return question->lists ? list_names(fd, finding) : FOUND_DIRECTORY;
+	if (S_ISDIR(state.identity.type))
+		return question->lists ? list_names(fd, finding) : FOUND_DIRECTORY;
+	ssize_t length = S_ISLNK(state.identity.type) ? readlinkat(fd, "", finding->names, sizeof finding->names) : -1;
+	return length > 0 && (size_t)length < sizeof finding->names ? FOUND_LINK : FOUND_CONTENTS;
 }
 
 static _Noreturn void answer_questions(void)

@@ -10,6 +10,7 @@
 enum finding_kind {
 	FOUND_ERROR,
 	FOUND_DIRECTORY,
+	FOUND_LINK,
 	/* A file, or a directory whose names do not fit. */
 	FOUND_CONTENTS,
 	FOUND_NO_ANSWER,
@@ -20,7 +21,7 @@ struct finding {
 	enum finding_kind kind;
 	int error;
 	struct fuse_attr attributes;
-	/* For a listing: the names other than the dots, each with a NUL. */
+	/* For a listing: the names other than the dots, each with a NUL. For a link: its target. */
 	size_t length;
 	char names[2048];
 };

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -19,6 +20,9 @@
 #include "../loans.h"
 #include "../notes.h"
 #include "claims.h"
+#include "native/clock.h"
+
+enum { CLIENT_MS = 2000 };
 
 /* A datagram socket finds out whether the file is bound, and its listener notices nothing. */
 static int is_bound(int file)
@@ -38,7 +42,8 @@ static int is_out_of_reach(const struct request *request, int file, const struct
 	if (request->head->uid != getuid() || !is_bound(file))
 		return 0;
 	struct claim_owner owner = claim_owner_of(identity);
-	return owner.job == 0 || (owner.port != server_port && owner.job != request->head->gid);
+	return owner.job == 0 ||
+	       (owner.port != server_port && owner.job != request->head->gid && deputy_runs(owner.job));
 }
 
 void sockets_note_lookup(const struct request *request)
@@ -79,12 +84,27 @@ int sockets_rename(struct request *request)
 	return entries_rename(request);
 }
 
-/* After the shutdown a program at home can send nothing more. What it has sent already is lost to the job. */
+/* A program that only tests the socket sends nothing and closes it at once. Any other one needs the job. */
 static void turn_away(struct claim *claim)
 {
-	for (int fd; (fd = accept4(claim->held, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC)) >= 0; close(fd))
-		if (shutdown(fd, SHUT_RD) == 0 && recv(fd, &(char){ 0 }, 1, MSG_PEEK) > 0)
-			claim_fail(claim, claim->job, "message");
+	claim_take_record(claim);
+	for (;;) {
+		if (claim->client < 0) {
+			claim->client = accept4(claim->held, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+			claim->client_deadline = monotonic_ms() + CLIENT_MS;
+		}
+		if (claim->client < 0)
+			return;
+		struct pollfd client = { claim->client, POLLIN, 0 };
+		poll(&client, 1, 0);
+		int has_sent = recv(client.fd, &(char){ 0 }, 1, MSG_PEEK) > 0, waits = !(client.revents & POLLHUP);
+		if (waits && !has_sent && !claim->is_ending && time_until(claim->client_deadline) > 0)
+			return;
+		if (waits || has_sent)
+			claim_fail(claim, claim->job, "client");
+		close(claim->client);
+		claim->client = -1;
+	}
 }
 
 /* The server listens at home in the job's place. A name of over 100 bytes is too long for that. */

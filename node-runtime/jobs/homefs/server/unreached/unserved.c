@@ -1,6 +1,6 @@
 /*
- * Answers the requests for mounts that a job does not get. The job can walk through their directories, and finds
- * missing what is missing at home. If it meets anything else, a note fails it.
+ * Answers the requests for mounts that a job does not get. The job can walk through their directories and links, and
+ * finds missing what is missing at home. If it meets anything else, a note fails it.
  */
 #define _GNU_SOURCE
 #include "unserved.h"
@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "../../subpaths.h"
 #include "../confined/grant-paths.h"
 #include "../covered.h"
 #include "../notes.h"
@@ -22,7 +23,7 @@
 /* A disk may have to spin up. A job that only looks for a service in /run/user waits less. */
 enum { TIMEOUT_MS = 10000, WAY_TIMEOUT_MS = 1000 };
 /* For how many seconds the host keeps a name. It keeps none that causes a note, because each job needs its own. */
-enum { PROBED_S = 1, HIDDEN_S = 60, PINNED_S = 1 << 30 };
+enum { PROBED_S = 1, HIDDEN_S = 60 };
 
 struct visit {
 	struct probe probe;
@@ -93,7 +94,8 @@ static void finish_lookup(struct probe *probe, const struct finding *finding)
 	int is_way = probe->question.lists, error = plain_error(finding);
 	if (is_way && (error != 0 || (finding->kind == FOUND_DIRECTORY && finding->length == 0)))
 		return reply(&visit->ticket, NULL, describe_entry(NULL, 0, &out), &out);
-	struct place *place = is_way || finding->kind == FOUND_DIRECTORY ? place_add(visit->path) : NULL;
+	int is_shown = is_way || finding->kind == FOUND_DIRECTORY || finding->kind == FOUND_LINK;
+	struct place *place = is_shown ? place_add(visit->path, is_way ? "" : finding->names) : NULL;
 	if (place != NULL && !is_way) {
 		place->attributes = finding->attributes;
 		place->attributes.ino = place_id(place);
@@ -127,7 +129,7 @@ static int are_all_pinned(const char *directory, const struct finding *finding)
 {
 	char path[PATH_MAX];
 	for (const char *name = finding->names; name < finding->names + finding->length; name += strlen(name) + 1) {
-		const struct place *place = join(directory, name, path) == NULL ? NULL : place_named(path);
+		const struct place *place = join(directory, name, path) == NULL ? NULL : place_named(path, "");
 		if (place == NULL || !place->is_pinned)
 			return 0;
 	}
@@ -172,9 +174,10 @@ static int look_up(const struct request *request, const char *directory)
 	if (join(directory, request->name, path) == NULL)
 		return -ENAMETOOLONG;
 	int pins = request->head->uid == 0 && volumes[request->ticket.volume].path == NULL;
-	struct place *place = pins ? place_add(path) : place_named(path);
-	if (place != NULL && (place->is_pinned |= pins))
-		return describe_entry(place, PINNED_S, request->out);
+	struct place *place = pins ? place_add(path, "") : place_named(path, "");
+	/* Such a directory is certain to exist, and must not wait for its mount. */
+	if (place != NULL && (place->is_pinned |= pins) && (pins || covered_leads_to_mount(path)))
+		return describe_entry(place, PROBED_S, request->out);
 	if (pins)
 		return -ENFILE;
 	if (sight_of(path) == SIGHT_HIDDEN)
@@ -182,13 +185,19 @@ static int look_up(const struct request *request, const char *directory)
 	return is_from_job(request) ? start_visit(request, path) : -ENOENT;
 }
 
+/* The listing of a directory in /run has only the way to disks and shares. */
 static int look_into(const struct request *request, const char *path)
 {
 	if (request->head->opcode == FUSE_LOOKUP)
 		return look_up(request, path);
 	if (is_from_job(request) && sight_of(path) == SIGHT_SHOWN)
 		return start_visit(request, path);
-	return list(request->body, "", 0, request->out);
+	char name[16] = "";
+	if (strcmp(path, "/run") == 0)
+		strcpy(name, covered_leads_to_mount("/run/media") ? "media" : "");
+	else if (sight_of(path) == SIGHT_WAY_TO_SHARES)
+		sscanf(below(shares_directory(), path), "%15[^/]", name);
+	return list(request->body, name, *name == 0 ? 0 : strlen(name) + 1, request->out);
 }
 
 /* The job may try what access(2) allows, and then gets a note. */
@@ -213,6 +222,8 @@ static int run_in_place(const struct request *request, const struct place *place
 		                       sight_of(place->path) != SIGHT_SHOWN
 		               ? -EACCES
 		               : 0;
+	case FUSE_READLINK:
+		return snprintf(request->out, MAX_REPLY, "%s", place->target);
 	case FUSE_FSYNCDIR:
 		return 0;
 	default:
@@ -238,6 +249,6 @@ int unserved_run(struct request *request)
 	struct node *covered = node_at(request->ticket.volume, id);
 	if (covered != NULL)
 		return node_fd(covered) < 0 ? -errno : look_into(request, job_path_of(covered, NULL, path));
-	const struct place *place = id == FUSE_ROOT_ID ? place_add("/") : place_at(id);
+	const struct place *place = id == FUSE_ROOT_ID ? place_add("/", "") : place_at(id);
 	return place == NULL ? -ENFILE : run_in_place(request, place);
 }
