@@ -47,7 +47,7 @@ export const NATIVE_PARTS: readonly Part[] = [
   part('slurm-steps', 'cluster', 'srun, and jobs that submit jobs, across hosts'),
   part('own-cpus', 'cluster', 'programs see the CPUs of --cores, also after a migration'),
   part('peers', 'cluster', 'a head behind a router, NAT or a VPN runs and migrates jobs'),
-  part('upkeep', 'cluster', 'a node on battery sends its guests away, and one of another protocol is rebooted'),
+  part('upkeep', 'cluster', 'a node on battery sends its guests away, one of another protocol is rebooted; a new key'),
   part('surroundings', 'cluster', "migrating jobs keep home's PIDs, names and ports"),
   part('hosts', 'cluster', 'lost homes, hostile hosts, a host that shuts down'),
   part('absence', 'cluster', 'jobs wait for a home that is offline, unless somebody waits for their locks'),

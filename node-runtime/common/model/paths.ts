@@ -16,6 +16,7 @@ export const PATHS = {
   /** The parent of the cgroups of all jobs that run on this member. */
   jobCgroups: '/sys/fs/cgroup/plumpos-jobs',
   headState: '/var/lib/plumpos',
+  headSecret: '/var/lib/plumpos/secret',
   /** The directory of a head that its jobs can see. It has their sockets, and each user's scripts of `sbatch`. */
   spool: '/var/spool/plumpos',
   /** The part of the HTTP API that the processes of a job at home may use. */

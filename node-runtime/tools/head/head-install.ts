@@ -44,7 +44,6 @@ const LINK_TARGETS = {
   manPage: path.join(HEAD_TREE, MAN_PAGE),
 };
 const RECORD = path.join(PATHS.headState, 'installed.json');
-const SECRET = path.join(PATHS.headState, 'secret');
 const NAMESPACE = '/run/netns/plumpos';
 const RETRY_HINT = "fix the cause, then run 'sudo plumpos leave' again";
 
@@ -97,7 +96,7 @@ export async function wakeHead(say: (line: string) => void): Promise<boolean> {
 
 /** The key that this head joined with. */
 export function headSecret(): Uint8Array {
-  return readKeyFile(SECRET);
+  return readKeyFile(PATHS.headSecret);
 }
 
 /** Files for all users must not depend on the umask of the user who joins. Private files get explicit modes. */
@@ -116,7 +115,7 @@ async function install(plan: HeadPlan, secret: Uint8Array, say: (line: string) =
   addToRecord({ links: [], folders: [] });
   try {
     if (!isPackaged()) await installTree(plan, say);
-    writeKeyFile(SECRET, secret);
+    writeKeyFile(PATHS.headSecret, secret);
     writeHeadConfig(initialConfig(plan));
     await activateHead(plan, say);
   } catch (error) {

@@ -6,6 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { closeSync, existsSync, openSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf, PlumpError } from '../../common/base/errors.ts';
+import { encodeJoinCode } from '../../common/model/join-code.ts';
 import { PATHS } from '../../common/model/paths.ts';
 import { readNodeConfig } from '../../system/linux/files/node-config-file.ts';
 import { readText } from '../../system/linux/files/read-text.ts';
@@ -76,6 +77,23 @@ export async function upgradeHead(plan: HeadPlan, agent: InstalledAgent, say: (l
   });
 }
 
+/** Restarts the agent with another key. After a power cut the head has one of the two, and the next `join` goes on. */
+export async function replaceKey(
+  secret: Uint8Array,
+  name: string | undefined,
+  agent: InstalledAgent,
+  say: (line: string) => void,
+): Promise<void> {
+  using _lock = lockState();
+  await withDefaultUmask(async () => {
+    await stopIfIdle(agent);
+    await completeUpgrade({ version: readNodeConfig(HEAD_CONFIG).version, name }, async () => {
+      writeDurably(PATHS.headSecret, `${encodeJoinCode(secret)}\n`, 0o600);
+      await startService(say);
+    });
+  });
+}
+
 /**
  * Stops the agent and the relay, and marks the upgrade as begun.
  * @throws PlumpError PLUMP_BUSY while jobs run
@@ -111,7 +129,10 @@ export function stateBeforeUpgrade(): ServiceState | undefined {
 }
 
 /** Records the new version and calls `activate`, which puts the programs that are installed now into service. */
-export async function completeUpgrade({ version, name }: HeadSetup, activate: () => Promise<void>): Promise<void> {
+export async function completeUpgrade(
+  { version, name }: Pick<HeadSetup, 'version' | 'name'>,
+  activate: () => Promise<void>,
+): Promise<void> {
   await asUpgradeStep(async () => {
     writeHeadConfig({ ...readNodeConfig(HEAD_CONFIG), version, ...(name === undefined ? {} : { hostname: name }) });
     await activate();

@@ -140,6 +140,21 @@ pc | diff /tmp/joined -`);
   t.deepEqual(reported(out), ['/tmp/old', '/tmp/old', 'kept']);
 });
 
+for (const step of ['stop', 'start'])
+  test(`a change of the key that a power cut interrupts at '${step}' is finished by the next one`, async (t) => {
+    const out = await run(`${OLD_HEAD}
+plumpos join >/dev/null 2>&1
+plumpos key new --file other.key 2>/dev/null >&2
+echo ${step} >/tmp/cut-at
+try_join --new-key --key other.key
+cmp -s other.key /var/lib/plumpos/secret && try_join --key other.key || try_join --new-key --key other.key
+cmp other.key /var/lib/plumpos/secret && [ -e /tmp/pid ] && [ ! -e /var/lib/plumpos/upgrading ] && echo 'key new'
+kept | grep -v secret | grep -cFf - /tmp/kept | sed 's/^/same /'; echo "same $(($(wc -l </tmp/kept) - 1))"`);
+    t.deepEqual(labelled(out, 'status'), ['137', '0']);
+    t.deepEqual(labelled(out, 'key'), ['new']);
+    t.is(...labelled(out, 'same'));
+  });
+
 for (const [step, build] of [
   ['stop', '/tmp/old'],
   ['enable', '/tmp/new'],

@@ -36,5 +36,5 @@ and trusts the network to tell the truth about them.`,
 
 function findSecret(key: string | undefined, cwd: string): Uint8Array {
   if (key !== undefined) return readKeyFile(path.resolve(cwd, key));
-  return readKeyFileIfThere(path.join(PATHS.headState, 'secret')) ?? readKeyFileIn(cwd);
+  return readKeyFileIfThere(PATHS.headSecret) ?? readKeyFileIn(cwd);
 }

@@ -22,7 +22,7 @@ interface JournalEntry {
 }
 
 /** @param retry the end of the hint, which says what to do once the jobs are gone */
-export function installedAgent(action: 'upgrade' | 'remove', retry: string): InstalledAgent {
+export function installedAgent(action: 'upgrade' | 'remove' | 'change the key of', retry: string): InstalledAgent {
   return { checkIdle: () => checkIdle(action, retry), isOfOtherRelease: agentIsOfOtherRelease };
 }
 

@@ -8,13 +8,15 @@ import type { Io, Program } from '../../../common/cli/verb.ts';
 import { agentAnswers, agentClient } from '../../client/agent-client.ts';
 import { type HeadPlan, headSecret, installHead, isHead, wakeHead } from '../../head/head-install.ts';
 import { findHeadTree, HEAD_TREE, type HeadTreeSource, isPackaged, noHeadTree } from '../../head/head-tree.ts';
-import { upgradeHead } from '../../head/head-upgrade.ts';
+import { replaceKey, upgradeHead } from '../../head/head-upgrade.ts';
 import { PATHS } from '../../../common/model/paths.ts';
 import { installedAgent } from './installed-agent.ts';
 
 interface JoinRequest {
   /** Undefined if the user gave no key and the working directory has none. */
   readonly secret: Uint8Array | undefined;
+  /** A head takes `secret` in place of its own. */
+  readonly replacesKey: boolean;
   readonly name: string | undefined;
   /** The command has something to do even on a head that is up to date. */
   readonly mayBeMember: boolean;
@@ -30,12 +32,17 @@ export async function joinAsHead(request: JoinRequest): Promise<void> {
   const findSource = () => findHeadTree(file, directories) ?? (isPackaged() ? { directory: HEAD_TREE } : undefined);
   const { secret, io } = request;
   if (isHead()) {
-    checkSameCluster(secret);
+    const newSecret = request.replacesKey ? secret : undefined;
+    if (newSecret === undefined) checkSameCluster(secret);
+    else checkIsNew(newSecret);
     const source = findSource();
     const agent = installedAgent('upgrade', 'then join again');
-    if (source !== undefined && (await upgradeHead(planFor(source, request), agent, io.err))) return;
+    const isUpgraded = source !== undefined && (await upgradeHead(planFor(source, request), agent, io.err));
     // `apt remove` leaves a head without programs.
     if (!existsSync(HEAD_TREE)) throw noHeadTree(directories);
+    if (newSecret !== undefined)
+      return await replaceKey(newSecret, request.name, installedAgent('change the key of', 'then join again'), io.err);
+    if (isUpgraded) return;
     if (request.mayBeMember && (await agentAnswers())) return;
     return await restartAgent(io);
   }
@@ -57,7 +64,14 @@ function planFor(source: HeadTreeSource, { name, program }: JoinRequest): HeadPl
 function checkSameCluster(secret: Uint8Array | undefined): void {
   if (secret === undefined || Buffer.from(secret).equals(headSecret())) return;
   throw new PlumpError('PLUMP_BUSY', 'this machine is a member already, of a cluster with another key', {
-    hint: "'sudo plumpos leave' first, to join or start another cluster; to upgrade, join without another key and without --new-cluster",
+    hint: "--new-key changes the key and keeps what is stored, and 'sudo plumpos leave' deletes that; to upgrade, join without another key and without --new-cluster",
+  });
+}
+
+function checkIsNew(secret: Uint8Array): void {
+  if (!Buffer.from(secret).equals(headSecret())) return;
+  throw new PlumpError('PLUMP_KEY', 'this head has that key already', {
+    hint: "'plumpos key new' writes a new cluster.key; 'sudo plumpos join' finishes a change that was interrupted",
   });
 }
 

@@ -21,6 +21,11 @@ const OPTIONS = {
     noEnvironment: true,
     help: 'create a new key, and be the first member of its cluster',
   },
+  'new-key': {
+    type: 'flag',
+    noEnvironment: true,
+    help: "replace this head's key with the given or a new one, and keep all that it has stored",
+  },
   name: { type: 'string', value: 'NAME', help: 'name in the cluster (default: the host name)' },
   peer: {
     type: 'list',
@@ -38,6 +43,12 @@ const AFTER_NEW_CLUSTER = [
   '  over the network: tar -xf pxe.tar && sudo plumpos serve, and then in another terminal: sudo plumpos admit --all',
 ];
 
+const AFTER_NEW_KEY = [
+  "every PC with the old key is shut out now; 'sudo plumpos key show' prints the new join code",
+  '  boot the nodes from media with the new key, or admit them again',
+  '  on each other head: sudo plumpos join --new-key --code -',
+];
+
 export const joinVerb = defineVerb({
   name: 'join',
   group: 'Cluster',
@@ -51,6 +62,7 @@ plumpos.deb is installed, join uses its programs, and apt upgrades them.`,
   examples: [
     'sudo plumpos join',
     'sudo plumpos join --new-cluster',
+    'sudo plumpos join --new-key',
     'sudo plumpos join --code - <code.txt',
     'sudo plumpos join --peer 192.168.1.7',
   ],
@@ -64,17 +76,21 @@ plumpos.deb is installed, join uses its programs, and apt upgrades them.`,
     // '-' exists because a command line is visible to all users and is logged by sudo.
     const code = values.code === '-' ? await readLine(io.signal) : values.code;
     const isNew = values['new-cluster'];
+    const replacesKey = values['new-key'];
+    if (replacesKey && (isNew || !existsSync(PATHS.headSecret)))
+      throw new PlumpError('PLUMP_USAGE', '--new-key is for a head that has joined, and excludes --new-cluster');
     const secret = isNew
       ? newSecret(values.key ?? code, io)
-      : (findSecret(values.key, code, io) ?? (await askForCode(io)));
+      : (findSecret(values.key, code, io) ?? (replacesKey ? randomSecret() : await askForCode(io)));
     if (existsSync(PATHS.nodeConfig)) await rejoinNode(secret, io);
     else {
       const { joinAsHead } = await import('./join-head.ts');
-      await joinAsHead({ secret, name: values.name, mayBeMember: peers !== undefined, program, io });
+      await joinAsHead({ secret, replacesKey, name: values.name, mayBeMember: peers !== undefined, program, io });
     }
     if (peers !== undefined) await reachPeers(peers, values.wait, io);
     await reportJoined(values.wait, values.json, io);
     if (isNew && !values.json) for (const line of AFTER_NEW_CLUSTER) io.err(line);
+    if (replacesKey && !values.json) for (const line of AFTER_NEW_KEY) io.err(line);
     return EXIT.done;
   },
 });
@@ -97,12 +113,16 @@ function newSecret(given: string | undefined, io: Io): Uint8Array {
     throw new PlumpError('PLUMP_KEY', `${here} is the key of a cluster already`, {
       hint: "'sudo plumpos join' joins that cluster; for another one, run this command in another directory",
     });
+  return randomSecret();
+}
+
+function randomSecret(): Uint8Array {
   return crypto.getRandomValues(new Uint8Array(SECRET_BYTES));
 }
 
 /** Prompts for the code, if this PC has no key yet and the user is at a terminal. */
 async function askForCode(io: Io): Promise<Uint8Array | undefined> {
-  const isHead = existsSync(path.join(PATHS.headState, 'secret')) || existsSync(PATHS.nodeConfig);
+  const isHead = existsSync(PATHS.headSecret) || existsSync(PATHS.nodeConfig);
   if (isHead || !process.stdin.isTTY || !io.interactive) return undefined;
   io.err("to start a new cluster, press Enter and run 'sudo plumpos join --new-cluster'");
   io.err("join code ('sudo plumpos key show' prints it on a member):");

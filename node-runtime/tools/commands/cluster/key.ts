@@ -77,7 +77,7 @@ function findKey(given: string | undefined, here: string): Uint8Array {
   if (given !== undefined) return readKeyFile(given);
   const found =
     readKeyFileIfThere(here) ??
-    readKeyFileIfThere(path.join(PATHS.headState, 'secret')) ??
+    readKeyFileIfThere(PATHS.headSecret) ??
     readKeyFileIfThere(path.join(PATHS.run, 'secret')) ??
     ofNode();
   if (found !== undefined) return found;
@@ -88,7 +88,7 @@ function findKey(given: string | undefined, here: string): Uint8Array {
 
 /** Nodes with another key would not find this head. Only root can read the head's key. */
 function checkIsKeyOfHead(secret: Uint8Array, here: string): void {
-  const own = path.join(PATHS.headState, 'secret');
+  const own = PATHS.headSecret;
   if (!existsSync(own) || Buffer.from(secret).equals(readKeyFile(own))) return;
   throw new PlumpError('PLUMP_KEY', `${here} is not the key of this head's cluster`, {
     hint: `choose one with --file ${own} or --file cluster.key`,
