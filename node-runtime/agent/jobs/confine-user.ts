@@ -1,11 +1,15 @@
 // Shows and changes a user's list of `plumpos confine`, and withdraws the access that no longer fits it.
 import { messageOf, PlumpError } from '../../common/base/errors.ts';
 import type { ConfinementChange, ConfinementView } from '../../common/model/job/confinement.ts';
-import { changedList, privateDirectoryOf } from '../../jobs/home-services/core/grant-rules.ts';
+import { changedList, privateDirectoryOf, rulesOf } from '../../jobs/home-services/core/grant-rules.ts';
+import { checkListedDisks } from '../../jobs/home-services/core/listed-disks.ts';
 import type { JobMounts } from '../../jobs/home-services/job-mounts.ts';
 import type { Home } from '../../jobs/home/core/home.ts';
+import type { StartRequest } from '../../jobs/home/core/start/new-job.ts';
+import type { Job } from '../../jobs/job/core/job.ts';
 import { hasEnded } from '../../jobs/job/core/job-state.ts';
 import type { Processes } from '../../policy/capture/processes.ts';
+import { readMounts, withoutJobMounts } from '../../system/linux/files/mount-table.ts';
 import { HOMEFS_PROGRAM } from '../../system/linux/process/native-program.ts';
 import { runCommand } from '../../system/linux/process/run-command.ts';
 
@@ -20,22 +24,50 @@ export async function confineUser(parts: Parts, uid: number, change?: Confinemen
   const { home, files } = parts;
   const { confinements } = files;
   if (confinements === undefined) throw new PlumpError('PLUMP_REFUSED', 'only a head can confine jobs');
-  if (change?.off === true) confinements.save(uid, undefined);
-  else if (change !== undefined) {
+  if (change?.off === true) {
+    checkNoBatch(home, uid);
+    confinements.save(uid, undefined);
+  } else if (change !== undefined) {
     const owner = await files.ownerOf({ uid, gid: 0, groups: [] });
     await checkCanConfine(parts, uid);
-    confinements.save(uid, changedList(confinements.listOf(uid), change, owner));
+    const next = changedList(confinements.listOf(uid), change, owner);
+    if (next !== undefined && change.remove === undefined) {
+      const table = withoutJobMounts(readMounts());
+      checkListedDisks(
+        rulesOf(
+          next,
+          owner,
+          [],
+          table.map(({ path }) => path),
+        ),
+        table,
+      );
+    }
+    confinements.save(uid, next);
   }
   if (change !== undefined) await home.reviewAccess(uid);
   const list = confinements.listOf(uid);
-  const jobs = [...home.jobs().filter((job) => !hasEnded(job)), ...home.queued().map(({ request }) => request)];
-  const earlier = jobs.filter(({ spec: { user } }) => user.uid === uid && !confinements.isCurrent(user));
+  const earlier = jobsOf(home, uid).filter(({ spec: { user } }) => !confinements.isCurrent(user));
   return {
     confined: list !== undefined,
     ...(list ?? { write: [], read: [], hide: [] }),
     privateDirectory: privateDirectoryOf(uid),
     earlierJobs: earlier.map(({ deputy }) => deputy.pid),
   };
+}
+
+/** The user's jobs that run or are queued. */
+function jobsOf(home: Home, uid: number): (Job | StartRequest)[] {
+  const jobs = [...home.jobs().filter((job) => !hasEnded(job)), ...home.queued().map(({ request }) => request)];
+  return jobs.filter(({ spec }) => spec.user.uid === uid);
+}
+
+/** The later jobs of a confined batch would get all files, and its hosts may have changed their scripts. */
+function checkNoBatch(home: Home, uid: number): void {
+  if (jobsOf(home, uid).some(({ spec: { user }, options }) => user.grant !== undefined && options.batch !== undefined))
+    throw new PlumpError('PLUMP_BUSY', 'the remaining jobs of a running batch would get all of your files', {
+      hint: 'wait for the batch, or end it',
+    });
 }
 
 async function checkCanConfine({ processes }: Parts, uid: number): Promise<void> {

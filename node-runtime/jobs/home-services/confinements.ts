@@ -11,6 +11,8 @@ import { type Confinement, decodeConfinement } from '../../common/model/job/conf
 import type { JobUser } from '../../common/model/job/job-spec.ts';
 import { flush, writeDurably } from '../../system/linux/files/durable.ts';
 import { readState, saveState } from '../../system/linux/files/state-file.ts';
+import { mountsAtLastChange, withoutJobMounts } from '../../system/linux/files/mount-table.ts';
+import { checkListedDisks } from './core/listed-disks.ts';
 import {
   checkList,
   type Owner,
@@ -87,6 +89,7 @@ export class Confinements {
     const places = rules.flatMap((rule) =>
       rule.kind === 'system' ? [] : rule.kind === 'private' ? [makePrivate(user, rule), rule.path] : rule.path,
     );
+    checkListedDisks(rules, withoutJobMounts(mountsAtLastChange()));
     const digest = digestOf([user.uid, grant, await Promise.all(places.map(identityOf))]);
     if (digest === this.#last?.digest) return { ...user, grant: digest };
     const file = this.#grantFile(digest);

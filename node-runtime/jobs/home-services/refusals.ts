@@ -2,6 +2,7 @@
 import { lstatSync, type Stats } from 'node:fs';
 import path from 'node:path';
 import { textOf } from '../../common/base/byte-text.ts';
+import { shellWord } from '../../common/base/shell-word.ts';
 import { type Owner, remedyFor, type Rule, ruleOf, sourceOf, TEMPORARY } from './core/grant-rules.ts';
 
 export const REFUSAL_KINDS = [
@@ -18,8 +19,6 @@ type Kind = (typeof REFUSAL_KINDS)[number];
 type Context = Owner & { readonly rules: readonly Rule[] };
 
 const MAX_PATH_LENGTH = 400;
-/** Python and Java write these on the side, and no result depends on them. */
-const HARMLESS = /\/(?:__pycache__|hsperfdata_[^/]*)(?:\/|$)/;
 
 /** Returns a path (bytes) for a message. */
 export function shown(bytes: string): string {
@@ -27,20 +26,27 @@ export function shown(bytes: string): string {
 }
 
 export function wordRefusal(kind: Kind, bytes: string, context: Context): string | undefined {
-  if (kind !== 'read' && HARMLESS.test(bytes)) return undefined;
   const file = shown(bytes);
   switch (kind) {
     case 'read':
       return `a confined job fails, because it could not read ${file} (${remedyFor(file, 'read', context.home)})`;
     case 'write':
-      return `a confined job could not change ${file} (${remedyFor(writableAround(bytes, context), 'write', context.home)})`;
+      return `a confined job fails, because it could not change ${file} (${remedyForChange(bytes, context)})`;
     case 'link':
-      return `a confined job could not make ${file} a link that leads out of your writable directories`;
+      return `a confined job fails, because it could not make ${file} a link that leads out of your writable directories`;
     case 'configuration':
-      return `a confined job could not change ${file}, which sets the options of your commands`;
+      return `a confined job fails, because it could not change ${file}, which sets the options of your commands`;
     default:
       return wordPrivateNote(kind, bytes, context);
   }
+}
+
+/** The home directory cannot be listed, so a job can only do without a dotfile there. */
+function remedyForChange(bytes: string, context: Context): string {
+  const [file, directory] = [textOf(bytes), writableAround(bytes, context)];
+  if (directory === context.home && file.startsWith(`${directory}/.`))
+    return `plumpos confine --hide ${shellWord(file)}`;
+  return remedyFor(directory, 'write', context.home);
 }
 
 /** A listed path that is read-only is made writable as a whole. */

@@ -51,9 +51,11 @@ export async function resumeProgram(
   if (confined !== undefined) checkFits(checkpoint, confined);
   if (confined !== undefined) say('option', 'confined=1');
   await endWithoutDeputy(home, id);
-  const outputs = await continuedOutputs(USER_FILES, checkpoint);
+  const outputs = await continuedOutputs(USER_FILES, checkpoint, confined !== undefined);
   say('resumed', describe(checkpoint));
-  for (const { fd, path } of outputs) say('output', `${fd} ${Buffer.from(path, 'latin1').toString('hex')}`);
+  // A confined user's host could replace a file before the deputy opens it, so that checks the inode again.
+  for (const { fd, path, inode } of outputs)
+    say('output', `${fd} ${confined === undefined ? 0 : inode} ${Buffer.from(path, 'latin1').toString('hex')}`);
   for (const note of notesOn(checkpoint, outputs)) say('note', note);
   for (const { port } of checkpoint.options.publish) say('option', `publish=${port}`);
   const answer = await home.start({

@@ -36,17 +36,24 @@ ${scriptFile('sim', SIMULATE)}${scriptFile('probe.py', script('confined-probe.py
 
 test.serial('every way out fails alike at home, on nodes, after moves and after a resume', async (t) => {
   const before = await sh(STATE);
-  const pid = await sh(': >tries; plumpos run --home python3 probe.py 5 </dev/null >tries 2>/dev/null & echo $!');
-  for (const [step, to] of ['n1', 'home', 'n2', undefined].entries()) {
+  const pid = await sh(': >tries; plumpos run --home python3 probe.py 4 </dev/null >tries 2>/dev/null & echo $!');
+  for (const [step, to] of ['n1', 'home', 'n2'].entries()) {
     await sh.until(`touch go${step}; wc -l <tries`, `${step + 1}`);
-    if (to !== undefined) await sh(`plumpos migrate ${pid} ${to}`);
+    await sh(`plumpos migrate ${pid} ${to}`);
   }
-  const { id } = JSON.parse(await sh(`plumpos checkpoint --stop --json ${pid}`));
-  const resumed = await sh.try(`plumpos confine --off 2>/dev/null; touch go4; plumpos resume --on head ${id}`);
+  await sh.until('touch go3; plumpos ps --json', '[]');
+  // A job that has been refused something takes no checkpoint, so this one is saved before its first step.
+  const saved = await sh(
+    `rm go?; plumpos run --on n2 sh -c 'touch waits; exec python3 probe.py 1' </dev/null >later 2>/dev/null & echo $!`,
+  );
+  await sh.until('rm waits && echo waits', 'waits');
+  const { id } = JSON.parse(await sh(`plumpos checkpoint --stop --json ${saved}`));
+  const resumed = await sh.try(`plumpos confine --off 2>/dev/null; touch go0; plumpos resume --on head ${id}`);
   await sh(CONFINE);
-  const tries = (await sh('cat tries')).split('\n');
+  const [tries, later] = [(await sh('cat tries')).split('\n'), (await sh('cat later')).split('\n')];
+  t.deepEqual(later, tries.slice(-2));
   t.is(tries.pop(), 'read=EACCES list=EACCES own_link=EACCES');
-  t.deepEqual(tries, Array(5).fill(tries[0]));
+  t.deepEqual(tries, Array(4).fill(tries[0]));
   t.notRegex(tries[0], /ALLOWED/);
   t.is(resumed.status, 1, resumed.stderr);
   t.is(await sh(STATE), before);
@@ -84,8 +91,9 @@ test.serial('two hosts cannot combine a move and a link into a link that leaves 
       $links += symlink "../../private/key", "l"; unlink "l";
     }
     print "$links "`;
+  // Each refusal fails its job with 1.
   const race = `set -e; mkdir -p x/y/z; touch race; plumpos run --on n1 perl -e '${mover}' &
-    plumpos run --on n2 perl -e '${linker}'; rm race; wait $!; rm -r x`;
+    plumpos run --on n2 perl -e '${linker}' || [ $? = 1 ]; rm race; wait $! || [ $? = 1 ]; rm -r x`;
   const [links, moves, escapes] = (await sh(race)).split(' ').map(Number);
   t.true(links >= 200 && moves >= 200, `${links} links and ${moves} moves`);
   t.is(escapes, 0);

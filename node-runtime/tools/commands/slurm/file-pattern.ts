@@ -3,16 +3,18 @@ import path from 'node:path';
 import { homeName } from './home-name.ts';
 import type { Task } from './tasks.ts';
 
+export type NamedTask = Pick<Task, 'id' | 'number' | 'arrayIndex' | 'definition'>;
+
 /** The value of %a outside an array, as in Slurm. */
 const NO_INDEX = 4_294_967_294;
 const MAX_PADDING = 10;
 
-export function filePath(pattern: string, task: Task): string {
+export function filePath(pattern: string, task: NamedTask): string {
   return path.resolve(task.definition.directory, fileName(pattern, task));
 }
 
 /** Replaces the symbols of Slurm's "filename pattern". A backslash turns all of them off. */
-export function fileName(pattern: string, { id, number, arrayIndex, definition }: Task): string {
+export function fileName(pattern: string, { id, number, arrayIndex, definition }: NamedTask): string {
   if (pattern.includes('\\')) return pattern.replaceAll('\\', '');
   const index = arrayIndex ?? NO_INDEX;
   const values: Readonly<Record<string, string | number>> = {

@@ -12,12 +12,14 @@ import { hidingLine, queriesJobs, submitsJobs } from '../../../common/guesses/su
 import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 import type { NodeView } from '../../../common/model/member/member.ts';
 import { agentClient } from '../../client/agent-client.ts';
+import { isInsideJob } from '../../client/agent-restarts.ts';
 import { Store } from '../../client/store/store.ts';
 import { checkIsText, ownSurroundings } from '../sweeps/surroundings.ts';
 import { parseArray } from './array-indexes.ts';
 import { readScript } from './batch-script.ts';
 import { parseBegin } from './begin-time.ts';
 import { checkDependency, parseDependency } from './dependency.ts';
+import { filePath, type NamedTask } from './file-pattern.ts';
 import { type Arguments, usage } from './getopt.ts';
 import { homeName } from './home-name.ts';
 import { ownDescription } from './job-directory.ts';
@@ -34,6 +36,7 @@ import {
 import { defineSlurmCommand } from './slurm-command.ts';
 import { sourcedFile } from './sourced-file.ts';
 import { reachStore } from './store-in-job.ts';
+import { checkJobFile, updateList } from './supervise/listed-files.ts';
 import { type Definition, type JobLaunch, readTasks, troubleOf } from './tasks.ts';
 import { IGNORED_OPTIONS } from './unused-options.ts';
 
@@ -147,6 +150,7 @@ async function submit(
     requeues: options.requeue !== undefined,
     refusesRequeue: options['no-requeue'] !== undefined,
   };
+  await checkFiles(files, { id: number, number, arrayIndex: indexes[0] ?? null, definition });
   const submission = { host: homeName(), cwd: io.cwd, array };
   const env = { ...job.env, ...submissionVariables(definition, needs, options, submission) };
   const launch: JobLaunch = { umask, env, ...files, script: script.text, args, warning: needs.warning, notice };
@@ -160,6 +164,13 @@ async function submit(
     for (const [offset, index] of indexes.entries()) store.run(addTask, number + offset, number, index, isHeld);
   });
   return number;
+}
+
+/** The supervisor checks them again at each start. A confined job cannot submit others. */
+async function checkFiles(files: CheckedJob['files'], first: NamedTask): Promise<void> {
+  if (isInsideJob() || !(await updateList())) return;
+  for (const name of ['input', 'output', 'error'] as const)
+    checkJobFile(filePath(files[name], first), name !== 'input');
 }
 
 function filesOf(options: SbatchOptions): Pick<JobLaunch, 'input' | 'output' | 'error' | 'appends'> {

@@ -22,14 +22,23 @@ void confinement_start(void)
 		landlock_restrict_self(notes_directory);
 }
 
-static void note(const struct request *request, const char *kind, const char *path)
+/* Python and Java write these on the side, and no result depends on them. */
+static int is_harmless(const char *path)
 {
-	(strcmp(kind, "read") == 0 ? note_failure : note_add)(request->head->gid, kind, path);
+	return strstr(path, "/__pycache__") != NULL || strstr(path, "/hsperfdata_") != NULL;
 }
 
+static void note(const struct request *request, const char *kind, const char *path)
+{
+	if (!is_harmless(path))
+		note_add(request->head->gid, kind, path);
+}
+
+/* By hiding a path, the user has said that her jobs can do without it. */
 static int refuse(const struct request *request, const char *kind, const char *path)
 {
-	note(request, kind, path);
+	if (strcmp(kind, "read") == 0 || (!is_harmless(path) && grant_kind_of(path) != RULE_HIDE))
+		note_failure(request->head->gid, kind, path);
 	return -EACCES;
 }
 
@@ -47,6 +56,9 @@ static int check_hard_link(const struct request *request, const struct node *old
 	int result = check_name(request, path);
 	if (result == 0 && is_configuration(job_path_of(old, NULL, directory)))
 		return refuse(request, "configuration", directory);
+	/* No read-only mount covers a file that is newer than the server, so the kernel would allow this. */
+	if (result == 0 && !grant_allows_writing(grant_kind_of(directory)))
+		return -EXDEV;
 	if (result != 0 || !S_ISLNK(old->identity.type) || grant_kind_of(path) == RULE_PRIVATE)
 		return result;
 	job_path_of(request->node, NULL, directory);
@@ -111,7 +123,7 @@ static int check_change(const struct request *request, const char *path)
 	enum rule_kind kind = grant_kind_of(path);
 	if (opcode == FUSE_OPEN && (((const struct fuse_open_in *)request->body)->flags & O_RDWR) &&
 	    !grant_allows_reading(kind) && access(FD_PATH(request->fd), R_OK) == 0)
-		note(request, "read", path);
+		refuse(request, "read", path);
 	if (!grant_allows_writing(kind))
 		return refuse_change(request, path);
 	if (has_second_node(opcode))

@@ -1,6 +1,7 @@
-// Opens a Slurm job's logs and input. A confined user's hosts can make links in her listed directories.
+// Opens a Slurm job's logs and input. A confined user's hosts can write job files and make links in her directories.
 import { closeSync, constants, existsSync, mkdirSync, openSync, readlinkSync, realpathSync } from 'node:fs';
 import path from 'node:path';
+import { PlumpError } from '../../../../common/base/errors.ts';
 import { isWithin } from '../../../../common/base/is-within.ts';
 import type { Confinement } from '../../../../common/model/job/confinement.ts';
 import { agentClient } from '../../../client/agent-client.ts';
@@ -9,40 +10,49 @@ const { O_CREAT, O_DIRECTORY, O_NOFOLLOW, O_WRONLY } = constants;
 const O_PATH = 0o1000_0000;
 /** The jobs that start within this time share one answer. */
 const LIST_MS = 500;
+/** No job may change these, because they can make the user's own commands run programs. */
+const PROTECTED = /\/\.git(?:\/|$)|\/plumpos\.config\.json$/i;
 
-let list: Confinement = { write: [], read: [], hide: [] };
-let asked: Promise<void> | undefined;
+/** Undefined unless the user is confined. */
+let list: Confinement | undefined;
+let asked: Promise<boolean> | undefined;
 
-/** Call it before {@link openJobFile}. If the agent does not answer, no job starts either. */
-export function updateList(): Promise<void> {
+/** Call it before the other functions. Returns false if the agent has not answered, and the list may be outdated. */
+export function updateList(): Promise<boolean> {
   const expire = () => void setTimeout(() => (asked = undefined), LIST_MS).unref();
   return (asked ??= agentClient()
     .confinement()
     .then(
-      (view) => void (list = view),
-      () => {},
+      (view) => {
+        list = view.confined ? view : undefined;
+        return true;
+      },
+      () => false,
     )
     .finally(expire));
 }
 
-/** With O_CREAT it creates the directories too. @throws if the path enters a listed directory, and leaves the list */
-export function openJobFile(file: string, flags: number): number {
-  const listed = [...list.write, ...list.read];
-  const isListed = (place: string) => listed.some((top) => isWithin(place, top));
-  if (listed.length === 0 || !directoriesOf(file).some((each) => isListed(realPathOf(each)))) {
-    if (flags & O_CREAT) mkdirSync(path.dirname(file), { recursive: true });
-    return openSync(file, flags);
-  }
+/** Returns the path to open. @throws PlumpError PLUMP_REFUSED if the user's list does not allow that */
+export function checkJobFile(file: string, isLog: boolean): string {
+  if (list === undefined) return file;
   const real = realPathOf(file);
-  const innermost = listed
+  const innermost = [...list.write, ...list.read]
     .filter((top) => isWithin(real, top))
     .toSorted()
     .at(-1);
-  const isAllowed = innermost !== undefined && ((flags & O_WRONLY) === 0 || list.write.includes(innermost));
-  if (real !== path.resolve(file) && real !== '/dev/null' && !isAllowed)
-    throw new Error(`${file} leads to ${real}, which is outside of what 'plumpos confine' allows`);
-  if (flags & O_CREAT) mkdirSync(path.dirname(real), { recursive: true });
-  return openWithoutLinks(real, flags);
+  const isWritable = innermost !== undefined && list.write.includes(innermost) && !PROTECTED.test(real);
+  if (real === '/dev/null' || (isLog ? isWritable : innermost !== undefined)) return real;
+  const what = `the job's ${isLog ? 'log' : 'input'} ${file}${real === file ? '' : `, which leads to ${real},`}`;
+  throw new PlumpError('PLUMP_REFUSED', `your jobs are confined, and ${what} is outside of what your list allows`, {
+    hint: `name a file in a ${isLog ? 'writable' : 'listed'} directory, as 'plumpos confine' prints them`,
+  });
+}
+
+/** With O_CREAT it creates the directories too. @throws as {@link checkJobFile} does */
+export function openJobFile(file: string, flags: number): number {
+  const place = checkJobFile(file, (flags & O_WRONLY) !== 0);
+  if (flags & O_CREAT) mkdirSync(path.dirname(place), { recursive: true });
+  return list === undefined ? openSync(place, flags) : openWithoutLinks(place, flags);
 }
 
 /** A host may have made another link since the check. */
@@ -51,11 +61,6 @@ function openWithoutLinks(real: string, flags: number): number {
   const directory = `/proc/self/fd/${cleanUp.adopt(openSync(path.dirname(real), O_PATH | O_DIRECTORY), closeSync)}`;
   if (readlinkSync(directory) !== path.dirname(real)) throw new Error(`the directory of ${real} has been replaced`);
   return openSync(`${directory}/${path.basename(real)}`, flags | O_NOFOLLOW);
-}
-
-function directoriesOf(file: string): string[] {
-  const parent = path.dirname(file);
-  return parent === file ? [] : [parent, ...directoriesOf(parent)];
 }
 
 /** The missing end of the path stays as it is. */

@@ -1,4 +1,5 @@
 // One try at a Slurm job, from the start of its deputy to its result.
+import { setTimeout as sleep } from 'node:timers/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { withoutControls } from '../../../../common/base/controls.ts';
@@ -21,6 +22,7 @@ import { updateList } from './listed-files.ts';
 
 /** The time between SIGTERM and SIGKILL, which is Slurm's default KillWait. */
 const KILL_WAIT_MS = 30_000;
+const LIST_RETRY_MS = 250;
 /** A deputy that hangs before home's queue, as on a dead mount, holds up the next job for this long. */
 const MAX_ENTRY_MS = 30_000;
 
@@ -147,7 +149,8 @@ export class TaskRun {
 
   async #run(place: Place, recordStart: RecordStart, turn?: Promise<unknown>): Promise<Result> {
     await turn;
-    if (place.jobs !== undefined) await updateList();
+    // No file is opened without the list of a confined user.
+    while (place.jobs !== undefined && !(await updateList()) && this.#endedAs === undefined) await sleep(LIST_RETRY_MS);
     if (this.#endedAs !== undefined) return { state: 'PENDING' };
     const [task, { args, umask }] = [this.task, this.#launch];
     const { directory, runOptions } = task.definition;

@@ -86,20 +86,30 @@ void resume_describe(struct resumed *resumed, const char *text)
 	                         at + CHANNEL_ERR, at + CHANNEL_SCREEN) == 5;
 }
 
-/* If our own descriptor has that file already, the caller may share its offset, so it stays. */
+/* The text is FD INODE HEX-PATH, where the inode 0 accepts any file. If our own descriptor has that file already,
+ * the caller may share its offset, so it stays. */
 void resume_open_output(struct resumed *resumed, char *text)
 {
 	struct stat ours, theirs;
 	size_t length = 0;
 	int fd = *text - '0';
+	char *digits;
+	unsigned long long inode;
 	if ((fd != 1 && fd != 2) || text[1] != ' ' || resumed->outputs[fd] > 0)
 		return;
-	for (unsigned char byte; sscanf(text + 2 + 2 * length, "%2hhx", &byte) == 1 && text[3 + 2 * length] != 0;)
+	inode = strtoull(text + 2, &digits, 10);
+	digits += *digits == ' ';
+	for (unsigned char byte; sscanf(digits + 2 * length, "%2hhx", &byte) == 1 && digits[1 + 2 * length] != 0;)
 		text[length++] = (char)byte;
 	text[length] = 0;
 	int is_ours = fstat(fd, &ours) == 0 && stat(text, &theirs) == 0 && ours.st_dev == theirs.st_dev && ours.st_ino == theirs.st_ino;
 	if (!is_ours && (resumed->outputs[fd] = open(text, O_WRONLY | O_APPEND | O_NOCTTY | O_CLOEXEC)) < 0)
 		fprintf(stderr, "plumpos resume: the output cannot continue in %s: %s\n", text, strerror(errno));
+	if (inode == 0 || resumed->outputs[fd] <= 0 || (fstat(resumed->outputs[fd], &theirs) == 0 && theirs.st_ino == inode))
+		return;
+	close(resumed->outputs[fd]);
+	resumed->outputs[fd] = -1;
+	fprintf(stderr, "plumpos resume: the output cannot continue in %s, which has been replaced\n", text);
 }
 
 void resume_inspect(struct resumed *resumed, struct local *local, int is_detached)
