@@ -83,6 +83,8 @@ export interface JobFileContext {
   readonly read: (word: string) => string | undefined;
 }
 
+const OPEN_SUBSTITUTION = /\$\([^)]*$|^[^`]*`[^`]*$/;
+
 /**
  * Returns the number of a line that replaces PATH, if a later one would then miss a command of Slurm. The script would go
  * on without that work. Branches, sourced files, scancel and queries count only if the log may lack the error.
@@ -117,7 +119,8 @@ export function hidingLine(script: string, context?: JobFileContext): number | u
 /** Returns false if the command may bring Slurm's commands back, and undefined if it changes nothing about them. */
 function replacesPath(command: string): boolean | undefined {
   const value = PATH_ASSIGNMENT.exec(command)?.[1];
-  if (value === undefined) return undefined;
+  // A substitution that a pipe has cut off usually filters the earlier value.
+  if (value === undefined || OPEN_SUBSTITUTION.test(command)) return undefined;
   if (/slurm/i.test(value)) return false;
   // A variable that is a whole element may hold the earlier value.
   return /\$\{?PATH\b/.test(value) ? undefined : !/\$[^:/]*PATH(?!\w*\}?\/)|(?:^|:)"?\$[{\w}]+"?(?::|$)/i.test(value);

@@ -114,6 +114,8 @@ test('a line that replaces PATH is named only if a later one would miss a comman
     ['sh', 'PATH=/usr/bin ls\nsrun true', undefined],
     ['sh', 'srun true\nPATH=/usr/bin', undefined],
     ['sh', 'old=$PATH\nPATH=/usr/bin\nPATH=$old\nsrun true', undefined],
+    ['sh', 'PATH=$(echo "$PATH" | sed s/a/b/)\nsrun true', undefined],
+    ['sh', 'export PATH=`echo $PATH | sed s/a/b/`\nsrun true', undefined],
     ['sh', 'cat >next <<END\nPATH=/usr/bin\nEND\nsbatch next', undefined],
   ] as const)
     t.is(hidingLine(`#!/bin/${shell}\n${lines}\n`), expected, lines);
