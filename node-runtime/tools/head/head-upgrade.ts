@@ -15,6 +15,7 @@ import {
   activateHead,
   HEAD_CONFIG,
   type HeadPlan,
+  headSecret,
   type HeadSetup,
   startService,
   withDefaultUmask,
@@ -31,6 +32,7 @@ import {
   removeStagedTrees,
   stageHeadTree,
 } from './head-tree.ts';
+import { retireKey } from './retired-keys.ts';
 
 /** It has the words `disabled` and `stopped` if the owner had left the service so. builder/debian/postrm reads it too. */
 const MARKER = path.join(PATHS.headState, 'upgrading');
@@ -88,6 +90,7 @@ export async function replaceKey(
   await withDefaultUmask(async () => {
     await stopIfIdle(agent);
     await completeUpgrade({ version: readNodeConfig(HEAD_CONFIG).version, name }, async () => {
+      retireKey(headSecret());
       writeDurably(PATHS.headSecret, `${encodeJoinCode(secret)}\n`, 0o600);
       await startService(say);
     });

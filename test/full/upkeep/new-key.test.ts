@@ -23,6 +23,7 @@ test.serial(
     t.like(await asRoot('plumpos join --new-key'), { status: 0, stdout: 'joined as head: no other member yet\n' });
     const after = (await asRoot('plumpos key show')).stdout;
     t.not(after, before);
+    t.regex((await asRoot(`plumpos join --new-key --code ${before}`)).stderr, /has given up that key/);
     await lab.on('n2', 'plumpos', 'join', '--code', after.trim());
     await lab.settle('head', ['head alive', 'n2 alive']);
     await sh.until('plumpos run --on n2 echo works', 'works');

@@ -9,6 +9,7 @@ import { agentAnswers, agentClient } from '../../client/agent-client.ts';
 import { type HeadPlan, headSecret, installHead, isHead, wakeHead } from '../../head/head-install.ts';
 import { findHeadTree, HEAD_TREE, type HeadTreeSource, isPackaged, noHeadTree } from '../../head/head-tree.ts';
 import { replaceKey, upgradeHead } from '../../head/head-upgrade.ts';
+import { isRetired } from '../../head/retired-keys.ts';
 import { PATHS } from '../../../common/model/paths.ts';
 import { installedAgent } from './installed-agent.ts';
 
@@ -69,6 +70,10 @@ function checkSameCluster(secret: Uint8Array | undefined): void {
 }
 
 function checkIsNew(secret: Uint8Array): void {
+  if (isRetired(secret))
+    throw new PlumpError('PLUMP_KEY', 'this head has given up that key, and old media still have it', {
+      hint: "'plumpos key new' writes a new cluster.key",
+    });
   if (!Buffer.from(secret).equals(headSecret())) return;
   throw new PlumpError('PLUMP_KEY', 'this head has that key already', {
     hint: "'plumpos key new' writes a new cluster.key; 'sudo plumpos join' finishes a change that was interrupted",

@@ -88,7 +88,7 @@ plumpos.deb is installed, join uses its programs, and apt upgrades them.`,
       await joinAsHead({ secret, replacesKey, name: values.name, mayBeMember: peers !== undefined, program, io });
     }
     if (peers !== undefined) await reachPeers(peers, values.wait, io);
-    await reportJoined(values.wait, values.json, io);
+    await reportJoined(values.wait, values.json, replacesKey, io);
     if (isNew && !values.json) for (const line of AFTER_NEW_CLUSTER) io.err(line);
     if (replacesKey && !values.json) for (const line of AFTER_NEW_KEY) io.err(line);
     return EXIT.done;
@@ -160,7 +160,7 @@ async function adviseFirewall(io: Io): Promise<void> {
   io.err(`  ${blocking.command}`);
 }
 
-async function reportJoined(seconds: number, json: boolean, io: Io): Promise<void> {
+async function reportJoined(seconds: number, json: boolean, keepsSettings: boolean, io: Io): Promise<void> {
   const status = await waitMigrationTested(await waitJoined(seconds, io.signal), io.signal);
   if (status.kind === 'head') await adviseFirewall(io);
   const others = status.members - 1;
@@ -172,7 +172,7 @@ async function reportJoined(seconds: number, json: boolean, io: Io): Promise<voi
   if (!json) {
     io.err(`migration ${migrationText(status.migration)}`);
     io.err('next: plumpos nodes; plumpos run PROGRAM');
-    if (status.kind !== 'head') return;
+    if (status.kind !== 'head' || keepsSettings) return;
     io.err('this head takes no guests until you allow them: sudo plumpos ctl noblock');
     io.err('a PC that runs your job gets all your files, unless you list some: plumpos confine ~/project');
   }

@@ -109,7 +109,7 @@ function makeKey(file: string, say: (line: string) => void): boolean {
   say(`${file}: ${replaced ? 'replaced' : 'made'}. The next build puts it on the medium, as does 'plumpos key write'.`);
   if (replaced)
     say(
-      'Members with the old key stay in their cluster. Boot nodes from the new medium; heads must leave and join again.',
+      "Members with the old key stay in their cluster. Boot nodes from the new medium, and run 'sudo plumpos join --new-key' on each head.",
     );
   return replaced;
 }
