@@ -5,8 +5,6 @@ import { changedList, privateDirectoryOf, rulesOf } from '../../jobs/home-servic
 import { checkListedDisks } from '../../jobs/home-services/core/listed-disks.ts';
 import type { JobMounts } from '../../jobs/home-services/job-mounts.ts';
 import type { Home } from '../../jobs/home/core/home.ts';
-import type { StartRequest } from '../../jobs/home/core/start/new-job.ts';
-import type { Job } from '../../jobs/job/core/job.ts';
 import { hasEnded } from '../../jobs/job/core/job-state.ts';
 import type { Processes } from '../../policy/capture/processes.ts';
 import { readMounts, withoutJobMounts } from '../../system/linux/files/mount-table.ts';
@@ -25,7 +23,7 @@ export async function confineUser(parts: Parts, uid: number, change?: Confinemen
   const { confinements } = files;
   if (confinements === undefined) throw new PlumpError('PLUMP_REFUSED', 'only a head can confine jobs');
   if (change?.off === true) {
-    checkNoBatch(home, uid);
+    checkNoBatch(confinements.batchesOf(uid));
     confinements.save(uid, undefined);
   } else if (change !== undefined) {
     const owner = await files.ownerOf({ uid, gid: 0, groups: [] });
@@ -47,7 +45,8 @@ export async function confineUser(parts: Parts, uid: number, change?: Confinemen
   }
   if (change !== undefined) await home.reviewAccess(uid);
   const list = confinements.listOf(uid);
-  const earlier = jobsOf(home, uid).filter(({ spec: { user } }) => !confinements.isCurrent(user));
+  const jobs = [...home.jobs().filter((job) => !hasEnded(job)), ...home.queued().map(({ request }) => request)];
+  const earlier = jobs.filter(({ spec: { user } }) => user.uid === uid && !confinements.isCurrent(user));
   return {
     confined: list !== undefined,
     ...(list ?? { write: [], read: [], hide: [] }),
@@ -56,17 +55,11 @@ export async function confineUser(parts: Parts, uid: number, change?: Confinemen
   };
 }
 
-/** The user's jobs that run or are queued. */
-function jobsOf(home: Home, uid: number): (Job | StartRequest)[] {
-  const jobs = [...home.jobs().filter((job) => !hasEnded(job)), ...home.queued().map(({ request }) => request)];
-  return jobs.filter(({ spec }) => spec.user.uid === uid);
-}
-
 /** The later jobs of a confined batch would get all files, and its hosts may have changed their scripts. */
-function checkNoBatch(home: Home, uid: number): void {
-  if (jobsOf(home, uid).some(({ spec: { user }, options }) => user.grant !== undefined && options.batch !== undefined))
+function checkNoBatch(pids: readonly number[]): void {
+  if (pids.length > 0)
     throw new PlumpError('PLUMP_BUSY', 'the remaining jobs of a running batch would get all of your files', {
-      hint: 'wait for the batch, or end it',
+      hint: `wait for it, or end it: kill ${pids.join(' ')}`,
     });
 }
 

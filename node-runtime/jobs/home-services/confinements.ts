@@ -12,6 +12,7 @@ import type { JobUser } from '../../common/model/job/job-spec.ts';
 import { flush, writeDurably } from '../../system/linux/files/durable.ts';
 import { readState, saveState } from '../../system/linux/files/state-file.ts';
 import { mountsAtLastChange, withoutJobMounts } from '../../system/linux/files/mount-table.ts';
+import { processState } from '../../system/linux/process/process-state.ts';
 import { checkListedDisks } from './core/listed-disks.ts';
 import {
   checkList,
@@ -50,6 +51,8 @@ const digestOf = (value: unknown): string => hash('sha256', JSON.stringify(value
 export class Confinements {
   readonly #deps: ConfinementsDeps;
   readonly #lists = new Map<number, Confinement | undefined>();
+  /** The batches that have started a confined job, by their PIDs. One can be without jobs for any time. */
+  readonly #batches = new Map<number, { readonly uid: number; readonly start: string | undefined }>();
   /** Each start and end of a job needs its grant several times. */
   #last: { readonly digest: string; readonly grant: Grant } | undefined;
 
@@ -124,6 +127,23 @@ export class Confinements {
     } catch {
       return false;
     }
+  }
+
+  noteBatch(uid: number, pid: number): void {
+    const start = processState(pid)?.start;
+    if (this.#batches.get(pid)?.start === start) return;
+    this.#forgetEndedBatches();
+    this.#batches.set(pid, { uid, start });
+  }
+
+  /** Returns the PIDs of the user's running batches that have started a confined job. */
+  batchesOf(uid: number): number[] {
+    this.#forgetEndedBatches();
+    return [...this.#batches].flatMap(([pid, batch]) => (batch.uid === uid ? pid : []));
+  }
+
+  #forgetEndedBatches(): void {
+    for (const [pid, { start }] of this.#batches) if (processState(pid)?.start !== start) this.#batches.delete(pid);
   }
 
   /** Returns where home has a file that a host has named, or undefined if the job cannot have it. */

@@ -11,20 +11,20 @@ import { sharedDirectory } from './file-traffic.ts';
 import { REFUSAL_KINDS, shown, wordRefusal } from './refusals.ts';
 
 const MAX_TEXTS_PER_KIND = 4;
-const STAY = 'run it with --home --nomig';
 
 /** The notes that any job can get. Each of these fails it. */
 const UNREACHED: Readonly<Record<string, (file: string) => string>> = {
-  mount: (mount) =>
-    `the job fails, because it used ${mount}, a mount that it does not get (${STAY}, or first: plumpos mounts --add ${shellWord(mount)})`,
-  fifo: (fifo) => `the job fails, because the FIFO ${fifo} was also open on another PC (${STAY})`,
-  listener: (socket) =>
-    `the job fails, because it tried to remove the socket ${socket}, on which a program on another PC listens (${STAY})`,
-  client: (socket) => `the job fails, because a program at home needed its socket ${socket} (${STAY})`,
+  mount: (mount) => `it used ${mount}, a mount that it does not get`,
+  fifo: (fifo) => `the FIFO ${fifo} was also open on another PC`,
+  listener: (socket) => `it tried to remove the socket ${socket}, on which a program on another PC listens`,
+  client: (socket) => `a program at home needed its socket ${socket}`,
 };
 
-function wordHint(socket: string): string {
-  return `the job may have failed because it cannot connect to the socket ${socket} from another PC (${STAY})`;
+/** A confined job uses the file server at home too, so staying there does not help it. */
+function cureFor(kind: string, file: string, isConfined: boolean): string {
+  const stay = 'run it with --home --nomig';
+  if (kind === 'mount') return `${isConfined ? '' : `${stay}, or first: `}plumpos mounts --add ${shellWord(file)}`;
+  return isConfined ? 'your jobs are confined, so run both programs in one job' : stay;
 }
 
 export class Notes {
@@ -53,13 +53,20 @@ export class Notes {
       const texts = files.toSorted((a, b) => a.length - b.length).flatMap((file) => word(file) ?? []);
       return [...new Set(texts)].slice(0, MAX_TEXTS_PER_KIND).map((text) => withoutControls(text, '?'));
     };
+    const cure = (kind: string, file: string): string => `(${cureFor(kind, shown(file), grant !== undefined)})`;
     const texts = [
-      ...Object.entries(UNREACHED).flatMap(([kind, word]) => take(kind, (file) => word(shown(file)))),
+      ...Object.entries(UNREACHED).flatMap(([kind, word]) =>
+        take(kind, (file) => `the job fails, because ${word(shown(file))} ${cure(kind, file)}`),
+      ),
       ...REFUSAL_KINDS.flatMap((kind) =>
         take(kind, (file) => grant && wordRefusal(kind, file, { ...grant, uid: user.uid })),
       ),
     ];
-    const hints = take('socket', (file) => wordHint(shown(file)));
+    const hints = take(
+      'socket',
+      (file) =>
+        `the job may have failed because it cannot connect to the socket ${shown(file)} from another PC ${cure('socket', file)}`,
+    );
     if (isOver) rmSync(prefix, { force: true });
     return { texts, hints, failsJob: mark.size > 0 };
   }

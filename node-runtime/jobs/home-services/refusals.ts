@@ -33,7 +33,7 @@ export function wordRefusal(kind: Kind, bytes: string, context: Context): string
     case 'write':
       return `a confined job fails, because it could not change ${file} (${remedyForChange(bytes, context)})`;
     case 'link':
-      return `a confined job fails, because it could not make ${file} a link that leads out of your writable directories`;
+      return `a confined job fails, because it could not make ${file} a link that leads out of your writable directories (let it copy the file)`;
     case 'configuration':
       return `a confined job fails, because it could not change ${file}, which sets the options of your commands`;
     default:
@@ -41,12 +41,14 @@ export function wordRefusal(kind: Kind, bytes: string, context: Context): string
   }
 }
 
-/** The home directory cannot be listed, so a job can only do without a dotfile there. */
+/** A host that could write .git, or all of ~/.config or ~/.local, could make the user run its programs. */
 function remedyForChange(bytes: string, context: Context): string {
+  const { home } = context;
   const [file, directory] = [textOf(bytes), writableAround(bytes, context)];
-  if (directory === context.home && file.startsWith(`${directory}/.`))
-    return `plumpos confine --hide ${shellWord(file)}`;
-  return remedyFor(directory, 'write', context.home);
+  if (/\/\.git(?:\/|$)/.test(file)) return 'run that git command outside of the job';
+  const isTooWide = [home, `${home}/.config`, `${home}/.local`].includes(directory);
+  if (isTooWide && file.startsWith(`${home}/.`)) return `plumpos confine --hide ${shellWord(file)}`;
+  return remedyFor(directory, 'write', home);
 }
 
 /** A listed path that is read-only is made writable as a whole. */

@@ -119,6 +119,7 @@ function fitToConfinement(deps: RunDeps, confined: Confined, cwd: string, reques
   if (deps.capture !== undefined)
     throw confinedRefusal('a process that already runs cannot be', "start it with 'plumpos run'");
   say('option', 'confined=1');
+  if (request.batchPid !== undefined) deps.files.confinements?.noteBatch(confined.user.uid, request.batchPid);
   return confinedRequest(confined, cwd, request);
 }
 

@@ -28,6 +28,13 @@ test.serial('a refused write fails the job, and the printed command cures it', a
   t.is(await sh('cat ../results/1; ! test -e ~/.counter'), '1');
 });
 
+test.serial("a job may try to refresh git's index, but no cure opens .git", async (t) => {
+  const run = (file) => sh.try(`mkdir -p .git; plumpos run --on n1 sh -c 'touch .git/${file} 2>/dev/null; true'`);
+  t.like(await run('index.lock'), { status: 0, stderr: '' });
+  t.regex((await run('config')).stderr, /could not change .*\(run that git command outside of the job\)/);
+  await sh('rmdir .git');
+});
+
 test.serial('the #SBATCH lines of a job file reach nothing outside of the list', async (t) => {
   for (const line of ['--input=../private/key', `--output=${DESK}/private/key`, '-e own/key', '-o .git/config']) {
     const { status, stderr } = await sh.try(
@@ -52,6 +59,9 @@ test.serial('--off is refused while work waits, and a link that is made meanwhil
       ${until('[ -e runs1 ]')}; plumpos confine --off; touch go; wait; plumpos sweeps wait; rm runs1 go`);
     t.regex(stderr, /would get all of your files/);
   }
+  const idle = await sh.try(`{ echo 1; ${until('[ -e go ]')}; } | plumpos batch 'touch runs{}' &
+    ${until('[ -e runs1 ] && [ "$(plumpos ps --json)" = "[]" ]')}; plumpos confine --off; touch go; wait`);
+  t.regex(idle.stderr, /a running batch would get all of your files/);
   t.like(JSON.parse(await sh('plumpos confine --json')), { confined: true });
   t.is(await sh('cat ../private/key'), 'secret');
 });

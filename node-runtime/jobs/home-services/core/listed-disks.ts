@@ -30,7 +30,7 @@ export function checkListedDisks(rules: readonly Rule[], table: readonly RootedM
       if (alias !== inside.path && deepestMount(table, alias) === outside.mount)
         throw refusal(
           `${textOf(inside.path)} and ${textOf(alias)} are the same directory`,
-          'list only one of its paths',
+          'remove one of the two from your list, or unmount it',
         );
     }
 }

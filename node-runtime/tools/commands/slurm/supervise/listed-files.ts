@@ -35,7 +35,8 @@ export function updateList(): Promise<boolean> {
 /** Returns the path to open. @throws PlumpError PLUMP_REFUSED if the user's list does not allow that */
 export function checkJobFile(file: string, isLog: boolean): string {
   if (list === undefined) return file;
-  const real = realPathOf(file);
+  // /dev/stdout leads to a pipe without a path.
+  const real = isWithin(file, '/dev') && !isWithin(file, '/dev/shm') ? file : realPathOf(file);
   const innermost = [...list.write, ...list.read]
     .filter((top) => isWithin(real, top))
     .toSorted()
