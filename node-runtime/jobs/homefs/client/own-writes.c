@@ -91,6 +91,10 @@ void own_writes_take(unsigned volume, const struct fuse_in_header *head, int ans
 	struct reads *node = &reads[write.slot];
 	int drops = write.is_direct || node->has_tail || own_writes_may_be_replaced(write.slot, head) ||
 	            (appends && (node->has_any || in->size >= PAGE_BYTES));
+	/* Another task can learn the new size before this write returns. Such a reply waits for the node's own queue.
+	 */
+	if (write.is_direct && appends && node->has_any)
+		page_drops_add_to(queue_of_node((uint32_t)write.slot), volume, write.slot, write.start, in->size);
 	/* A write beyond the end makes the kernel zero the tail, wherever that is. */
 	write.drops_all = node->has_tail && !appends;
 	*node = (struct reads){ .has_any = node->has_any && !appends,
