@@ -92,10 +92,12 @@ test.serial("a migrating job keeps its files on home's other disks and tmpfs mou
       'stick needs its folder no more',
       'foreign takes nothing after',
       ...['disk', 'tree', 'mémoire'].map((name) => `${name} is a file system of its own`),
+      'status 1',
       ...['disk', 'tree', 'tree/sub', 'mémoire'].map((name) => `${name} whole`),
     ],
     stderr,
   );
+  t.regex(stderr, /the job fails, because it used \/home\/alice\/foreign, a mount that it does not get/);
 });
 
 testNothingLeftBehind(lab, ['n1', 'n2']);
