@@ -23,7 +23,12 @@ export async function confineUser(parts: Parts, uid: number, change?: Confinemen
   const { confinements } = files;
   if (confinements === undefined) throw new PlumpError('PLUMP_REFUSED', 'only a head can confine jobs');
   if (change?.off === true) {
-    checkNoBatch(confinements.batchesOf(uid));
+    // A restarted agent knows a batch only by its jobs.
+    const confined = home
+      .jobs()
+      .filter((job) => !hasEnded(job) && job.spec.user.uid === uid && job.spec.user.grant !== undefined);
+    const pids = confined.flatMap(({ options }) => options.batch?.split('-')[1] ?? []).map(Number);
+    checkNoBatch([...new Set([...confinements.batchesOf(uid), ...pids])]);
     confinements.save(uid, undefined);
   } else if (change !== undefined) {
     const owner = await files.ownerOf({ uid, gid: 0, groups: [] });

@@ -19,6 +19,8 @@ type Kind = (typeof REFUSAL_KINDS)[number];
 type Context = Owner & { readonly rules: readonly Rule[] };
 
 const MAX_PATH_LENGTH = 400;
+/** The home directory, and the directories in it through which a host could make the user run its programs. */
+const TOO_WIDE = ['', '/.config', '/.config/autostart', '/.local', '/.local/bin', '/.local/share'];
 
 /** Returns a path (bytes) for a message. */
 export function shown(bytes: string): string {
@@ -41,12 +43,12 @@ export function wordRefusal(kind: Kind, bytes: string, context: Context): string
   }
 }
 
-/** A host that could write .git, or all of ~/.config or ~/.local, could make the user run its programs. */
+/** Git runs the hooks in .git, so no cure opens that. */
 function remedyForChange(bytes: string, context: Context): string {
   const { home } = context;
   const [file, directory] = [textOf(bytes), writableAround(bytes, context)];
   if (/\/\.git(?:\/|$)/.test(file)) return 'run that git command outside of the job';
-  const isTooWide = [home, `${home}/.config`, `${home}/.local`].includes(directory);
+  const isTooWide = TOO_WIDE.some((name) => directory === home + name) && ruleOf(context.rules, bytes) === undefined;
   if (isTooWide && file.startsWith(`${home}/.`)) return `plumpos confine --hide ${shellWord(file)}`;
   return remedyFor(directory, 'write', home);
 }

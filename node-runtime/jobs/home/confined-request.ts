@@ -45,5 +45,13 @@ export function confinedRequest({ rules, home }: Confined, cwd: string, request:
       `descriptor ${outside.fd} is a file outside of your list`,
       `list its directory, or close it with ${outside.fd}>&-`,
     );
-  return { ...request, program: { ...request.program, stdio: stdio.map((kind) => (pipeFor(kind) ? 'pipe' : kind)) } };
+  // `git status` would otherwise try to write .git, and that would fail the job.
+  const env = [
+    ...request.program.env.filter((entry) => !entry.startsWith('GIT_OPTIONAL_LOCKS=')),
+    'GIT_OPTIONAL_LOCKS=0',
+  ];
+  return {
+    ...request,
+    program: { ...request.program, env, stdio: stdio.map((kind) => (pipeFor(kind) ? 'pipe' : kind)) },
+  };
 }

@@ -28,11 +28,12 @@ test.serial('a refused write fails the job, and the printed command cures it', a
   t.is(await sh('cat ../results/1; ! test -e ~/.counter'), '1');
 });
 
-test.serial("a job may try to refresh git's index, but no cure opens .git", async (t) => {
-  const run = (file) => sh.try(`mkdir -p .git; plumpos run --on n1 sh -c 'touch .git/${file} 2>/dev/null; true'`);
-  t.like(await run('index.lock'), { status: 0, stderr: '' });
-  t.regex((await run('config')).stderr, /could not change .*\(run that git command outside of the job\)/);
+test.serial('git takes no optional lock in a job, a needed one fails it, and no cure opens .git', async (t) => {
+  const job = 'echo $GIT_OPTIONAL_LOCKS; touch .git/index.lock 2>/dev/null; true';
+  const { status, stdout, stderr } = await sh.try(`mkdir .git; plumpos run --on n1 sh -c '${job}'`);
   await sh('rmdir .git');
+  t.deepEqual([status, stdout], [1, '0\n']);
+  t.regex(stderr, /could not change .*\(run that git command outside of the job\)/);
 });
 
 test.serial('the #SBATCH lines of a job file reach nothing outside of the list', async (t) => {

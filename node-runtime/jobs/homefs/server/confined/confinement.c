@@ -22,11 +22,10 @@ void confinement_start(void)
 		landlock_restrict_self(notes_directory);
 }
 
-/* Python, Java and `git status` write these on the side, and no result depends on them. */
+/* Python and Java write these on the side, and no result depends on them. */
 static int is_harmless(const char *path)
 {
-	return strstr(path, "/__pycache__") != NULL || strstr(path, "/hsperfdata_") != NULL ||
-	       strstr(path, "/.git/index.lock") != NULL;
+	return strstr(path, "/__pycache__") != NULL || strstr(path, "/hsperfdata_") != NULL;
 }
 
 static void note(const struct request *request, const char *kind, const char *path)

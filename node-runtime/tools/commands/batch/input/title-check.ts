@@ -8,7 +8,7 @@ import { isBlank, type Row, trimmed } from './row-parser.ts';
 const MAX_ROWS = 10;
 const NUMBER = /^[-+]?(?:\d+(?:[.,]\d*)?|[.,]\d+)(?:e[-+]?\d+)?$/i;
 /** The words that ordinary columns of numbers contain. */
-const NO_VALUE = /^(?:|[-?.]|#?n\/?a|nan|null|nil|none|[-+]?inf(?:inity)?|auto|default|all|min|max|off|true|false)$/i;
+const NO_VALUE = /^(?:|[-?.]|#?n\/?a|nan|null|nil|none|[-+]?inf(?:inity)?|auto|default|all|off|true|false)$/i;
 
 /** Looks for a first row without numbers, in which a word stands above a column of numbers. */
 export class TitleCheck {
