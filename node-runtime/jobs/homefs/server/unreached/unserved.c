@@ -194,7 +194,7 @@ static int look_into(const struct request *request, const char *path)
 		return start_visit(request, path);
 	char name[16] = "";
 	if (strcmp(path, "/run") == 0)
-		strcpy(name, covered_leads_to_mount("/run/media") ? "media" : "");
+		snprintf(name, sizeof name, "%s", covered_leads_to_mount("/run/media") ? "media" : "");
 	else if (sight_of(path) == SIGHT_WAY_TO_SHARES)
 		sscanf(below(shares_directory(), path), "%15[^/]", name);
 	return list(request->body, name, *name == 0 ? 0 : strlen(name) + 1, request->out);
