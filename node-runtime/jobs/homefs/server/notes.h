@@ -1,4 +1,4 @@
-/* Tells home what a job could not reach or was refused. jobs/home-services/refusals.ts words these notes. */
+/* Tells home what a job could not reach or was refused. jobs/home-services/notes.ts reads these notes. */
 #ifndef HOMEFS_NOTES_H
 #define HOMEFS_NOTES_H
 

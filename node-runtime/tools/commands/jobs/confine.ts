@@ -66,7 +66,10 @@ function changeOf(
   return { [action ?? 'write']: paths };
 }
 
-/** Hosts may have changed the scripts of that work. A list that cannot be read counts as one. */
+/**
+ * Refuses while a confined user has unfinished sweeps or Slurm jobs, because hosts may have changed their scripts. A user
+ * whose list cannot be read counts as confined.
+ */
 async function checkNothingWaits(io: Io): Promise<void> {
   const isConfined = await agentClient(io.signal)
     .confinement()
