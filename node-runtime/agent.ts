@@ -1,7 +1,7 @@
 // The entry point of the agent, the daemon that runs on every member. It starts each service in turn.
-import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { openAgentContext } from './agent/agent-context.ts';
+import { prepareInnerDirectory } from './agent/inner-directory.ts';
 import { awaitAdmission } from './agent/cluster/await-admission.ts';
 import { Cluster } from './agent/cluster/cluster.ts';
 import { createAgentApi } from './agent/create-agent-api.ts';
@@ -63,7 +63,7 @@ async function runAgent(argv: readonly string[], stop: AbortSignal): Promise<voi
   const unfit = () => nodeClock?.unfit ?? condition.unfit;
   let started: Cluster | undefined;
   const history = isHead ? services.use(startHistory(stateDirectory, () => started, events, clock)) : undefined;
-  const hasSpool = isHead && existsSync(PATHS.spool);
+  const hasSpool = isHead && prepareInnerDirectory();
   const forJobs = { settings, stateDirectory, hasSpool, clock, log, events, speed, unfit, migration, history };
   const startJobs = jobStarter({ ...forJobs, ...files, condition });
   const cluster = services.use(

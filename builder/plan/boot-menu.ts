@@ -35,12 +35,12 @@ export interface BootMenu {
 }
 
 /**
- * The default kernel arguments. Without the first two, Node.js waits for entropy and USB sticks appear after a needless
- * delay. tracefs is disabled because its thousands of files pin about 10 MB of RAM. A panic stays on the screen for two
- * minutes. `quiet` would have the same log level, but silences the boot loader too.
+ * The default kernel arguments. Without the first, Node.js waits for entropy. tracefs is disabled because its thousands
+ * of files pin about 10 MB of RAM. A panic stays on the screen for two minutes. `quiet` would have the same log level,
+ * but silences the boot loader too.
  */
 const KERNEL_ARGS =
-  'random.trust_cpu=on usb-storage.delay_use=0 hid.ignore_special_drivers=1 initcall_blacklist=tracer_init_tracefs panic=120 loglevel=4';
+  'random.trust_cpu=on hid.ignore_special_drivers=1 initcall_blacklist=tracer_init_tracefs panic=120 loglevel=4';
 
 /** Some PCs hang or take minutes to boot with this, so it is no default. The last console becomes /dev/console. */
 export const SERIAL_CONSOLE = 'console=ttyS0,115200 console=tty0';

@@ -1,7 +1,8 @@
 // Finds the kernels of an image, recognises the form of each, and gives them their boot menu names.
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { accessSync, constants, existsSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { PlumpError } from '#runtime/common/base/errors.ts';
+import { shellWord } from '#runtime/common/base/shell-word.ts';
 import type { Arch } from './arch.ts';
 import { findImage } from './kernel-files.ts';
 
@@ -26,12 +27,13 @@ const NAME = /^[A-Za-z0-9]{1,8}(\.[A-Za-z0-9]{1,3})?$/;
 /**
  * Returns the kernels in menu order: those of `--kernel`, then the drop-ins below `cwd`. If there are none, it returns
  * the distribution's stock kernel. The first kernel is the default entry. Drop-ins belong to the 64-bit image.
- * @throws PlumpError PLUMP_KERNEL for a missing path, a directory without a kernel, or an invalid or duplicate name.
+ * @throws PlumpError PLUMP_KERNEL for a missing or unreadable kernel, or an invalid or duplicate name.
  */
 export function findKernels(specs: readonly string[], cwd: string, arch: Arch = 'amd64'): KernelSource[] {
   const given = [...specs.map((spec) => fromOption(spec, cwd)), ...(arch === 'amd64' ? dropIns(cwd) : [])];
   const kernels = given.filter((kernel, i) => given.findIndex((other) => other.path === kernel.path) === i);
   rejectDuplicateNames(kernels);
+  for (const { form, path: file } of kernels) checkReadable(form === 'folder' ? (findImage(file) ?? file) : file);
   const all: KernelSource[] = kernels.length === 0 ? [{ form: 'stock', path: '' }] : kernels;
   return arch === 'amd64' ? all : all.map((kernel) => ({ ...kernel, arch }));
 }
@@ -47,6 +49,16 @@ function fromOption(spec: string, cwd: string): KernelSource {
   const form = formOf(file);
   if (name !== undefined) return { form, path: file, name: checkKernelName(name, file) };
   return { form, path: file, ...(form === 'folder' && nameOfDirectory(file)) };
+}
+
+/** Ubuntu and Mint let only root read an installed kernel. A copy would be cut off from its modules and configuration. */
+function checkReadable(file: string): void {
+  try {
+    accessSync(file, constants.R_OK);
+  } catch (cause) {
+    const hint = `make it readable: sudo chmod a+r ${shellWord(file)}`;
+    throw new PlumpError('PLUMP_KERNEL', `you may not read the kernel ${file}`, { hint, cause });
+  }
 }
 
 /** A directory whose name does not fit the menu is named after its release. */

@@ -26,7 +26,6 @@ export const NATIVE_PARTS: readonly Part[] = [
   part('lanes', 'cluster', 'jobs that follow each other in a lane find nothing of each other, and run once'),
   part('link', 'cluster', 'hosts keep and pass on what they read; installed software; a slow link (needs root)'),
   part('together', 'cluster', 'sweeps of programs with common habits equal xargs -P (needs root)'),
-  part('own-locks', 'cluster', 'LMDB and GNU sem lose no update on several members (needs root)'),
   part('pids', 'cluster', 'jobs have different PIDs, also after moves, resumes and restarts'),
   part('capture', 'cluster', 'ordinary processes migrate on request'),
   part('capture-ties', 'cluster', 'captured processes keep their sockets, locks, timers and deleted files'),
@@ -57,7 +56,11 @@ export const NATIVE_PARTS: readonly Part[] = [
   part('membership', 'cluster', 'failure detection, rejoining, lab commands'),
   part('steering', 'cluster', 'sweeps and Slurm jobs are shown, paused and requeued; a job has its own FUSE mount'),
   part('confine', 'cluster', 'confined jobs get their list and nothing else, and each refusal is named'),
-  part('confine-hosts', 'cluster', "root of a node cannot reach a confined user's other files"),
+  part(
+    'confine-hosts',
+    'cluster',
+    "root of a node cannot reach a user's credentials, or a confined user's other files",
+  ),
   part(
     'full-room',
     'cluster',
@@ -73,6 +76,18 @@ const SLOW_PARTS: readonly Part[] = [
   part('hpc', 'cluster', 'masks, locks and /run/hpc', 'balancing'),
   part('settings', 'cluster', 'stay, block, expel and decay steer the balancer', 'balancing'),
   part('shared-files', 'cluster', 'threads of migrating jobs share files on ext4 and btrfs'),
+  part('locks', 'cluster', "a directory's lock holds, and a mutex, semaphore or mapping that cannot fails its job"),
+  part('own-locks', 'cluster', 'LMDB, GNU sem and locked counters lose no update on several members (needs root)'),
+  part(
+    'stand-ins',
+    'cluster',
+    'a PID means the same process in every job and at home; jobs at home use the file server',
+  ),
+  part('short-jobs', 'cluster', 'a sweep gives the same results whether or not its jobs go on with a next command'),
+  part('undo', 'cluster', 'a resume takes back what its job has changed since the checkpoint, and nothing else'),
+  part('repeats', 'cluster', 'random file work is resumed through faults, and no repeat doubles or splices its output'),
+  part('web-sweeps', 'cluster', 'the web page says what the commands say, over TLS, and switches a node off'),
+  part('defaults', 'cluster', 'without a list, other PCs get no credentials, login files or unnamed ports'),
   part('unreached', 'cluster', 'a mount, socket or FIFO that a job cannot reach never looks empty or dead'),
   part('refusals', 'cluster', 'a member that refuses jobs is asked less often, and a lost batch job is retried'),
   part('roles', 'cluster', 'roles and the load limit steer the balancer'),
@@ -132,6 +147,10 @@ const VIRTUAL_PARTS: readonly Part[] = [
   needing(
     'soft-dirty bits',
     part('precopy', 'cluster', 'pre-copy, its faults, incremental checkpoints, and firewalls between members', 'jobs'),
+  ),
+  needing(
+    'the shipped kernel and an older CPU',
+    part('shipped-locks', 'cluster', 'guarded jobs lose no update under locks, on the shipped kernel and CRIU'),
   ),
   needing(
     'disks and a real power cut',

@@ -1,4 +1,4 @@
-// `plumpos bench confine`: compares confined jobs with plain ones, on a node and at home.
+// `plumpos bench confine`: compares confined jobs with plain ones on a node.
 import { LabUnderTest, nativeOr } from '../helpers/lab/lab.ts';
 import { userShell } from '../helpers/lab/user-shell.ts';
 import { parseBenchOptions } from './bench-options.ts';
@@ -12,7 +12,7 @@ const WORK = [
 
 const values = await parseBenchOptions({
   name: 'confine',
-  summary: 'compare confined jobs with plain ones, on a node and at home',
+  summary: 'compare confined jobs with plain ones on a node',
   options: { runs: RUNS_OPTION },
 });
 
@@ -22,18 +22,17 @@ const sh = userShell(lab, 'project');
 await sh('mkdir small; seq 1000 | split -l 1 -a 3 - small/');
 
 printHeader();
-for (const host of ['n1', 'head'])
-  for (const { what, command, count } of WORK) {
-    const run = `plumpos run --on ${host} ${command}`;
-    const milliseconds = async (list: string) => {
-      const loop = `began=$(date +%s%N); for _ in $(seq ${count}); do ${run}; done; echo $(($(date +%s%N) - began))`;
-      return Number(await sh(`set -e; plumpos confine ${list} >/dev/null; ${run}; ${loop}`)) / 1e6 / count;
-    };
-    await compare(values.runs, {
-      what: `${what} on ${host}, confined against plain`,
-      unit: 'ms',
-      goal: host === 'n1' && command === 'true' ? '≤ 1.2' : '',
-      ours: () => milliseconds('.'),
-      peer: () => milliseconds('--off'),
-    });
-  }
+for (const { what, command, count } of WORK) {
+  const run = `plumpos run --on n1 ${command}`;
+  const milliseconds = async (list: string) => {
+    const loop = `began=$(date +%s%N); for _ in $(seq ${count}); do ${run}; done; echo $(($(date +%s%N) - began))`;
+    return Number(await sh(`set -e; plumpos confine ${list} >/dev/null; ${run}; ${loop}`)) / 1e6 / count;
+  };
+  await compare(values.runs, {
+    what: `${what}, confined against plain`,
+    unit: 'ms',
+    goal: command === 'true' ? '≤ 1.2' : '',
+    ours: () => milliseconds('.'),
+    peer: () => milliseconds('--off'),
+  });
+}

@@ -14,6 +14,7 @@ const SOURCES = [
   'test/fixtures/fuzz/*.c',
   'node-runtime/system/native/*.c',
   'node-runtime/jobs/homefs/**/!(main).c',
+  'node-runtime/system/native/undo/*.c',
   'node-runtime/jobs/job/native/relay/!(main).c',
   'node-runtime/policy/submissions/native/log-gate/!(main).c',
   'node-runtime/jobs/host/native/shim/{spec,helpers/tasks,helpers/inject}.c',

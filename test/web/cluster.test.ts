@@ -192,6 +192,21 @@ test.serial('the time slider and the marks show the map and the jobs of the past
   await page.getByRole('listitem').filter({ hasText: 'typed in the page' }).waitFor();
 });
 
+test.serial("an export of seven days has the marks since the charts' last refresh", async (t) => {
+  const cluster = await clusterWithPast();
+  const { page } = await open(t, cluster, { view: 'history' });
+  const [refresh] = await Promise.all([
+    page.waitForResponse(/last=604800000/),
+    page.getByRole('button', { name: '7 d' }).click(),
+  ]);
+  const { to } = await refresh.json();
+  while (cluster.now() <= to) await page.waitForTimeout(50);
+  await cluster.history.mark('from a terminal');
+  await page.getByLabel('Table to export').selectOption('marks');
+  const [file] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'CSV' }).click()]);
+  t.regex(Buffer.concat(await (await file.createReadStream()).toArray()).toString(), /from a terminal/);
+});
+
 test.serial('the charts share their cursor and zoom, and the period is exported as CSV and JSON', async (t) => {
   const { page } = await open(t, await clusterWithPast(), { view: 'history' });
   const exported = async (table: string, format: string) => {

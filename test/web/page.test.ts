@@ -17,7 +17,10 @@ test.serial('the token leaves the address, survives a reload, and is needed for 
   t.deepEqual(await page.context().cookies(), []);
   await page.evaluate('sessionStorage.clear()');
   await page.reload();
-  t.regex(await page.getByRole('alert').innerText(), /There is no data\. The token is missing or wrong/);
+  t.regex(
+    await page.getByRole('alert').innerText(),
+    /There is no data\. The token is missing or wrong.* printed\.\s*$/,
+  );
 });
 
 test.serial('the page shows that its data is stale, and recovers when the agent or the server is back', async (t) => {

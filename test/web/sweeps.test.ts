@@ -48,6 +48,14 @@ test.serial('on a phone, the last job of a sweep is killed and retried', async (
   t.true(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'));
 });
 
+test.serial('the outcome of an action is what its command has said', async (t) => {
+  const cluster = clusterWithSweep(10);
+  cluster.sweeps.act = async () => 'job 7 had just succeeded';
+  const { page } = await open(t, cluster, { view: 'sweeps' });
+  for (const name of ['Job 7', 'Kill…', 'Kill job 7']) await page.getByRole('button', { name, exact: true }).click();
+  t.is(await notice(page, /succeeded|failed/), 'Job 7 had just succeeded.');
+});
+
 test.serial('a read-only page shows counts and states, and gets no output', async (t) => {
   const { page, server } = await open(t, clusterWithSweep(200), { view: 'sweeps', server: { readOnly: true } });
   await page.getByText('running, slow').waitFor();

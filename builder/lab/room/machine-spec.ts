@@ -102,7 +102,14 @@ export function nodeSpec(seat: Seat, nics: readonly SwitchNic[], choices: Machin
   if (medium === 'pxe')
     return { ...base, drives: disks, nics: nics.map((nic, i) => (i === 0 ? bootNic(nic, firmware) : nic)) };
   const kind = medium === 'usb' ? 'usb' : 'cdrom';
-  return { ...base, drives: [{ kind, file: image.iso, readonly: true, bootIndex: 0 }, ...disks], nics };
+  const hardware = medium === 'usb' ? emptyDrives(firmware) : undefined;
+  return { ...base, drives: [{ kind, file: image.iso, readonly: true, bootIndex: 0 }, ...disks], nics, hardware };
+}
+
+/** An office PC that boots from a stick has an empty DVD drive and an empty card reader. */
+function emptyDrives(firmware: Firmware): string[] {
+  const devices = [`ide-cd,bus=ide.${firmware === 'bios' ? 1 : 2}`, 'usb-storage,bus=xhci.0,drive=card,removable=on'];
+  return ['-drive', 'if=none,id=card', ...devices.flatMap((device) => ['-device', device])];
 }
 
 /** UEFI has its own driver for the NIC. The boot ROM is an unsigned iPXE, which cannot start a signed kernel. */

@@ -38,9 +38,10 @@ export const HEAD_PROGRAMS: readonly CProgram[] = ['mount-store', 'pmix-server.s
 /** The programs of a node. */
 export const IMAGE_PROGRAMS = C_PROGRAMS.filter((name) => ![...NATIVE_LAB_PROGRAMS, ...HEAD_PROGRAMS].includes(name));
 
-/** The code that all programs share. Its directory `tracing` is only for the TRACERS. */
+/** The code that all programs share. Its directory `tracing` is only for the TRACERS, and `undo` for the UNDO_WRITERS. */
 const SHARED = 'node-runtime/system/native';
 export const TRACERS: readonly CProgram[] = ['capture', 'dump-pipes.so', 'freeze', 'guard', 'restore-tty.so'];
+const UNDO_WRITERS: readonly CProgram[] = ['homefs', 'plumpos'];
 
 /** The static libraries of Debian that programs are linked with, by package. A 32-bit program does without them. */
 export const STATIC_LIBRARIES = {
@@ -75,7 +76,11 @@ export function isLibrary(name: CProgram): boolean {
 
 /** The program's C files, relative to the checkout `root`. */
 export function sourcesOf(root: string, name: CProgram): string[] {
-  const shared = [...(isLibrary(name) ? [] : [SHARED]), ...(TRACERS.includes(name) ? [`${SHARED}/tracing`] : [])];
+  const shared = [
+    ...(isLibrary(name) ? [] : [SHARED]),
+    ...(TRACERS.includes(name) ? [`${SHARED}/tracing`] : []),
+    ...(UNDO_WRITERS.includes(name) ? [`${SHARED}/undo`] : []),
+  ];
   const patterns = [`${DIRECTORY_OF[name]}/**/*.c`, ...shared.map((directory) => `${directory}/*.c`)];
   return globSync(patterns, { cwd: root }).toSorted();
 }

@@ -1,7 +1,13 @@
-// Shows and changes a user's list of `plumpos confine`, and withdraws the access that no longer fits it.
+// Shows and changes a user's list of `plumpos confine` or her exceptions to the default rules, and withdraws the access that no longer fits it.
 import { messageOf, PlumpError } from '../../common/base/errors.ts';
 import type { ConfinementChange, ConfinementView } from '../../common/model/job/confinement.ts';
-import { changedList, privateDirectoryOf, rulesOf } from '../../jobs/home-services/core/grant-rules.ts';
+import type { Confinements } from '../../jobs/home-services/confinements.ts';
+import {
+  changedExceptions,
+  changedList,
+  privateDirectoryOf,
+  rulesOf,
+} from '../../jobs/home-services/core/grant-rules.ts';
 import { checkListedDisks } from '../../jobs/home-services/core/listed-disks.ts';
 import type { JobMounts } from '../../jobs/home-services/job-mounts.ts';
 import type { Home } from '../../jobs/home/core/home.ts';
@@ -22,55 +28,68 @@ export async function confineUser(parts: Parts, uid: number, change?: Confinemen
   const { home, files } = parts;
   const { confinements } = files;
   if (confinements === undefined) throw new PlumpError('PLUMP_REFUSED', 'only a head can confine jobs');
-  if (change?.off === true) {
-    // A restarted agent knows a batch only by its jobs.
-    const confined = home
-      .jobs()
-      .filter((job) => !hasEnded(job) && job.spec.user.uid === uid && job.spec.user.grant !== undefined);
-    const pids = confined.flatMap(({ options }) => options.batch?.split('-')[1] ?? []).map(Number);
-    checkNoBatch([...new Set([...confinements.batchesOf(uid), ...pids])]);
-    confinements.save(uid, undefined);
-  } else if (change !== undefined) {
-    const owner = await files.ownerOf({ uid, gid: 0, groups: [] });
-    await checkCanConfine(parts, uid);
-    const next = changedList(confinements.listOf(uid), change, owner);
-    if (next !== undefined && change.remove === undefined) {
-      const table = withoutJobMounts(readMounts());
-      checkListedDisks(
-        rulesOf(
-          next,
-          owner,
-          [],
-          table.map(({ path }) => path),
-        ),
-        table,
-      );
-    }
-    confinements.save(uid, next);
-  }
+  if (change?.off === true) deleteList(home, confinements, uid);
+  else if (change !== undefined) await changeRules(parts, confinements, uid, change);
   if (change !== undefined) await home.reviewAccess(uid);
   const list = confinements.listOf(uid);
   const jobs = [...home.jobs().filter((job) => !hasEnded(job)), ...home.queued().map(({ request }) => request)];
   const earlier = jobs.filter(({ spec: { user } }) => user.uid === uid && !confinements.isCurrent(user));
   return {
     confined: list !== undefined,
-    ...(list ?? { write: [], read: [], hide: [] }),
+    ...(list === undefined ? { write: [], read: [], ...confinements.exceptionsOf(uid) } : { ...list, allow: [] }),
     privateDirectory: privateDirectoryOf(uid),
     earlierJobs: earlier.map(({ deputy }) => deputy.pid),
   };
 }
 
+function deleteList(home: Home, confinements: Confinements, uid: number): void {
+  // A restarted agent knows a batch only by its jobs.
+  const confined = home
+    .jobs()
+    .filter((job) => !hasEnded(job) && job.spec.user.uid === uid && job.spec.user.grant !== undefined);
+  const pids = confined.flatMap(({ options }) => options.batch?.split('-')[1] ?? []).map(Number);
+  checkNoBatch([...new Set([...confinements.batchesOf(uid), ...pids])]);
+  confinements.save(uid, undefined);
+  // Her exceptions stay, unless they are damaged.
+  try {
+    confinements.exceptionsOf(uid);
+  } catch {
+    confinements.saveExceptions(uid, undefined);
+  }
+}
+
+/** Only a directory or `--read` turns the list on. */
+async function changeRules(
+  parts: Parts,
+  confinements: Confinements,
+  uid: number,
+  change: ConfinementChange,
+): Promise<void> {
+  const owner = await parts.files.ownerOf({ uid, gid: 0, groups: [] });
+  if (uid === 0)
+    throw new PlumpError('PLUMP_REFUSED', "root's jobs never leave this PC", { hint: 'run it as your own user' });
+  const table = withoutJobMounts(readMounts());
+  const points = table.map(({ path }) => path);
+  const { write = [], read = [] } = change;
+  if (confinements.listOf(uid) === undefined && write.length + read.length === 0)
+    return confinements.saveExceptions(uid, changedExceptions(confinements.exceptionsOf(uid), change, owner, points));
+  await checkCanConfine(parts, uid);
+  // What she has hidden must stay hidden.
+  const before = confinements.listOf(uid) ?? { write: [], read: [], hide: confinements.exceptionsOf(uid).hide };
+  const next = changedList(before, change, owner);
+  if (change.remove === undefined) checkListedDisks(rulesOf(next, owner, [], points), table);
+  confinements.save(uid, next);
+}
+
 /** The later jobs of a confined batch would get all files, and its hosts may have changed their scripts. */
 function checkNoBatch(pids: readonly number[]): void {
   if (pids.length > 0)
-    throw new PlumpError('PLUMP_BUSY', 'the remaining jobs of a running batch would get all of your files', {
+    throw new PlumpError('PLUMP_BUSY', 'the remaining jobs of a running batch would no longer be confined', {
       hint: `wait for it, or end it: kill ${pids.join(' ')}`,
     });
 }
 
 async function checkCanConfine({ processes }: Parts, uid: number): Promise<void> {
-  if (uid === 0)
-    throw new PlumpError('PLUMP_REFUSED', "root's jobs never leave this PC", { hint: 'run it as your own user' });
   await runCommand(HOMEFS_PROGRAM, ['landlock']).catch((cause: unknown) => {
     const hint = "boot Linux 5.19 or later with 'landlock' in /sys/kernel/security/lsm";
     throw new PlumpError('PLUMP_REFUSED', `this PC cannot confine jobs: ${messageOf(cause).replace(/.*: /, '')}`, {

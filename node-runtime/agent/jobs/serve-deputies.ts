@@ -29,16 +29,17 @@ export async function serveDeputies(
     },
     makeOuter: (caller) => makeOuter(home, processOf(caller), deps.settings.forHome().jobs),
     checkpoints: {
-      resume: (...args) => resumeProgram({ home, files, members: deps.members() }, ...args),
+      resume: (...args) => resumeProgram({ home, kernel, files, members: deps.members() }, ...args),
       progress: ({ id, token, delivered }) => home.checkpoints.progress(id, token, delivered),
     },
     ended: (...args) => home.ended(...args),
     refusalsOf: (...args) => home.refusalsOf(...args),
+    deputyRefusal: (...args) => home.deputyRefusal(...args),
     lateSignals: (...args) => home.lateSignals(...args),
     closePorts: (id) => home.closePorts(id),
     measured: (...args) => home.records.measured(...args),
   };
-  for (const directory of [PATHS.run, ...(deps.hasSpool === true ? [PATHS.spool] : [])])
+  for (const directory of [PATHS.run, ...(deps.hasSpool === true ? [PATHS.inner] : [])])
     services.use(await startRunServer({ ...server, socketPath: path.join(directory, 'run.sock') }));
 }
 

@@ -14,6 +14,9 @@ import { recordAfterReboot } from '../../jobs/home/core/job-outcome.ts';
 import { JobFiles } from '../../jobs/home/journal.ts';
 import { memberFile } from '../../jobs/home/member-file.ts';
 import { MachinePids } from '../../jobs/home/linux/pid-space.ts';
+import { withGuessedAppends } from '../../jobs/home/guessed-appends.ts';
+import { UndoFiles } from '../../jobs/home/linux/undo-logs.ts';
+import { mountForUsers } from '../../system/linux/files/user-directories.ts';
 import { USER_FILES } from '../../jobs/home/linux/user-files.ts';
 import { withDeputyLinks } from '../../jobs/home/deputy-links.ts';
 import { RelayFiles } from '../../jobs/home/relay-files.ts';
@@ -70,12 +73,13 @@ export function startHome(services: AsyncDisposableStack, deps: JobsDeps, parts:
       random: Math.random,
       kernel,
       files: USER_FILES,
+      undo: openUndoLogs(deps),
       confinements: deps.confinements,
       notes: new Notes(PATHS.run, deps.confinements),
       balance,
       captures: withFaults('home', copies),
       ...(parts.checkpoints && { checkpoints: parts.checkpoints }),
-      journal: withDeputyLinks(journal, PATHS.run, self, recovered),
+      journal: withDeputyLinks(withGuessedAppends(journal, PATHS.undo), PATHS.run, recovered),
       memory: memberFileOf(deps),
       relay,
       network: networksOf(deps),
@@ -93,14 +97,19 @@ export function startHome(services: AsyncDisposableStack, deps: JobsDeps, parts:
     },
     recovered,
   );
-  const files = new JobMounts(kernel, deps.listedMounts, clock, deps.log);
-  files.confinements = deps.confinements;
+  const files = new JobMounts(kernel, deps.listedMounts, clock, deps.log, deps.confinements);
   const fixed = { home, kernel, files };
   const run = () => ({ ...fixed, settings: settings.forHome(), members: members(), hostName: os.hostname() });
   services.use(home);
   const processes = services.use(new Processes({ ...deps, balance, copies, run, places: () => places.get() }));
   services.use(new Deputies(clock, home, (error) => deps.log.error('cannot end a job', { error: messageOf(error) })));
   return { home, processes, files };
+}
+
+/** No file server may start before the mount, or it would log nothing. */
+function openUndoLogs({ stateDirectory, confinements }: JobsDeps): UndoFiles {
+  mountForUsers(path.join(stateDirectory, 'undo'), PATHS.undo);
+  return new UndoFiles({ directory: PATHS.undo, rulesOf: (user) => confinements?.argumentsOf(user) ?? [] });
 }
 
 /** Names the jobs that were running at the last shutdown. Their deputies are gone and cannot report them. */

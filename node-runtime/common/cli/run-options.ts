@@ -52,7 +52,7 @@ export const RUN_OPTIONS = {
   },
   'own-hostname': {
     type: 'flag',
-    help: 'give the job a host name of its own, for programs whose locks record the host and the PID',
+    help: 'give the job a host name of its own',
   },
   needs: {
     type: 'choice',
@@ -85,7 +85,7 @@ export const RUN_OPTIONS = {
     value: 'PORT',
     reader: 'read_port',
     takes: 'a port, as 5432',
-    help: 'let the job reach this port of 127.0.0.1 here even if it is not yours',
+    help: 'let the job reach this port of 127.0.0.1 here, although its command does not name it or it is not yours',
   },
   'ssh-agent': { type: 'flag', help: 'let the job use your ssh-agent, wherever it runs' },
   scratch: {

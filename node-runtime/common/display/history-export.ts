@@ -75,7 +75,8 @@ export function shownRows(table: ExportTable, rows: readonly ExportRow[]): (read
 
 /** Returns a cell as one line of text. */
 function cellText(cell: Cell): string {
-  return withoutControls([cell ?? ''].flat().join(' '));
+  if (typeof cell === 'number') return String(cell);
+  return withoutControls(typeof cell === 'string' ? cell : (cell ?? []).join(' '));
 }
 
 /** Returns the rows as CSV (RFC 4180) with a header line. */

@@ -11,9 +11,7 @@ export interface CommandText {
 
 /** What a command appears to do. All paths are absolute. */
 export interface Clues {
-  /** The paths that it locks with flock(1). A lock on a directory would not exclude the jobs on other members. */
-  readonly locked: readonly string[];
-  /** Its script calls the function `flock`, whose argument may be a file or such a directory. */
+  /** It calls `flock`, perhaps on a directory. On a member without the filter, that would exclude only local jobs. */
   readonly callsFlock: boolean;
   /** It looks up System V semaphores, message queues or shared memory, and would not find those of home. */
   readonly usesSystemV: boolean;
@@ -34,15 +32,15 @@ const MAX_CLUE_PATHS = 16;
 /** The deputy sends only the lines of a script that have one of these words. The patterns below need them. */
 export const CLUE_MARKS = {
   CALL_MARKS:
-    'flock journal_mode JOURNAL_MODE /dev/shm/ semget msgget shmget sem_get msg_get_queue sysv_ipc IPC::'.split(' '),
+    'flock journal_mode JOURNAL_MODE /dev/shm/ semget msgget shmget sem_get msg_get_queue sysv_ipc IPC:: sh_history'.split(
+      ' ',
+    ),
   DATABASE_MARKS: ['.db', '.sqlite'],
 } as const;
 
 const SEPARATORS = /[\s'"`;|&()<>=,:?]+/;
 const DATABASE = /.\.(?:db3?|sqlite3?)$/;
 const SHARED_MEMORY = /^\/dev\/shm\/[^/]+/;
-const FLOCK =
-  /\bflock(?: +(?:-[a-zA-Z]*[wE]|--(?:wait|timeout|conflict-exit-code)) +\S+| +-\S+){0,8} +["']?([^\s'"`;|&()<>]{1,4096})/g;
 /** The calls as C, Perl and PHP name them, and the modules of Python and Perl. */
 const SYSTEM_V = /\b(?:(?:sem|msg|shm)get|sem_get|msg_get_queue|sysv_ipc|IPC::(?:SysV|Semaphore|Msg|Share\w*))\b/;
 
@@ -58,8 +56,7 @@ export function findClues({ cwd, argv, env, lines }: CommandText): Clues {
   const named = inMemory([cwd, ...values]);
   const variables = env.slice(0, MAX_ARGS).map((entry) => entry.slice(entry.indexOf('=') + 1));
   return {
-    locked: distinct(files([...text.matchAll(FLOCK)].map(([, name = '']) => name))),
-    callsFlock: /\bflock ?\(/.test(text),
+    callsFlock: /\bflock\b/.test(text),
     usesSystemV: SYSTEM_V.test(text),
     databases: distinct(files([...values, ...words].filter((word) => DATABASE.test(word) && !/[\s'"]/.test(word)))),
     asksForWal: /journal_mode\W{1,4}wal/i.test(text),

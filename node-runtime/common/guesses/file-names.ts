@@ -6,8 +6,30 @@ const NAME_WITH_PID = /^(?:sem\.loky-|joblib_memmapping_folder_)(\d+)[-_]/;
 /** Python's multiprocessing tells these random names only to its own workers. */
 const RANDOM_NAME = /^sem\.mp-/;
 
+/**
+ * Patterns for semaphores and abstract sockets that are no locks: those of Python and joblib, X servers, and the names
+ * that the kernel chooses. Two jobs with one of these would otherwise fail.
+ */
+export const HARMLESS_PRIVATE_NAMES = [
+  'sem.mp-*',
+  'sem.loky-*',
+  '@listener-*',
+  '@/tmp/.X11-unix/*',
+  '@/tmp/.ICE-unix/*',
+  `@${'[0-9a-f]'.repeat(5)}`,
+];
+
 /** glibc maps the caches of sssd and nscd, and expects them to change. As edited inputs they would fail every resume. */
 export const NAME_CACHE = /^\/var\/(lib\/sss\/mc|cache\/nscd)\//;
+
+/** All of a user's programs write to these, so an undo would refuse every resume for a file that any of them remakes. */
+export const CACHE_DIRECTORIES = ['/.cache/', '/__pycache__', '/hsperfdata_'];
+
+/** Patterns for files in which a repeated line does no harm. Otherwise a sweep would repeat no lost job that keeps a log. */
+export const LOG_NAMES = ['log', '*.log', 'log.*'];
+
+/** The ports in such a file count as named by a command that names the file. Otherwise its job would fail for them. */
+export const SCRIPT_SUFFIXES = 'sh bash R r pl py rb jl js lua tcl m'.split(' ');
 
 /** These are read piece by piece while they run. */
 const SCRIPT_NAME = /\.(?:sh|bash|zsh|ksh|csh|[Rr]|pl|py|rb|lua|tcl|m|gp|awk|sql|jar)$/;

@@ -1,4 +1,4 @@
-// Stores each user's list of `plumpos confine`, and the rules that her jobs have been started with.
+// Stores each user's list of `plumpos confine`, her exceptions to the default rules, and the rules that her jobs have been started with.
 import { hash } from 'node:crypto';
 import { chownSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
@@ -7,7 +7,12 @@ import { bytesOf, textOf } from '../../common/base/byte-text.ts';
 import { bytes, choice, type Decoded, integer, list, object, text } from '../../common/base/decoder.ts';
 import { PlumpError } from '../../common/base/errors.ts';
 import { writeError } from '../../common/base/write-error.ts';
-import { type Confinement, decodeConfinement } from '../../common/model/job/confinement.ts';
+import {
+  type Confinement,
+  decodeConfinement,
+  decodeExceptions,
+  type Exceptions,
+} from '../../common/model/job/confinement.ts';
 import type { JobUser } from '../../common/model/job/job-spec.ts';
 import { flush, writeDurably } from '../../system/linux/files/durable.ts';
 import { readState, saveState } from '../../system/linux/files/state-file.ts';
@@ -20,6 +25,7 @@ import {
   privateDirectoryOf,
   type Rule,
   RULE_LETTERS,
+  type RuleKind,
   ruleOf,
   rulesOf,
   sourceOf,
@@ -28,12 +34,15 @@ import {
 const VERSION = 1;
 /** The format of confined/UID.json. */
 const decodeFile = object({ version: integer(VERSION, VERSION), list: decodeConfinement });
+/** The format of confined/UID.defaults.json. */
+const decodeDefaultsFile = object({ version: integer(VERSION, VERSION), list: decodeExceptions });
+const NO_EXCEPTIONS: Exceptions = { allow: [], hide: [] };
 
 const decodeGrant = object({
   /** The digest of the lists from which the rules were made. */
   lists: text(),
   home: text(),
-  rules: list(object({ kind: choice('write', 'read', 'system', 'private', 'hide'), path: bytes(8192) })),
+  rules: list(object({ kind: choice(...(Object.keys(RULE_LETTERS) as [RuleKind, ...RuleKind[]])), path: bytes(8192) })),
 });
 export type Grant = Decoded<typeof decodeGrant>;
 
@@ -51,6 +60,7 @@ const digestOf = (value: unknown): string => hash('sha256', JSON.stringify(value
 export class Confinements {
   readonly #deps: ConfinementsDeps;
   readonly #lists = new Map<number, Confinement | undefined>();
+  readonly #exceptions = new Map<number, Exceptions | undefined>();
   /** The batches that have started a confined job, by their PIDs. One can be without jobs for any time. */
   readonly #batches = new Map<number, { readonly uid: number; readonly start: string | undefined }>();
   /** Each start and end of a job needs its grant several times. */
@@ -62,13 +72,30 @@ export class Confinements {
 
   /** Returns undefined unless the user is confined. @throws PlumpError PLUMP_CONFIG if her list is damaged */
   listOf(uid: number): Confinement | undefined {
-    if (!this.#lists.has(uid)) this.#lists.set(uid, readList(this.#fileOf(uid)));
+    if (!this.#lists.has(uid)) this.#lists.set(uid, readList(this.#fileOf(uid), decodeFile));
     return this.#lists.get(uid);
+  }
+
+  /** @throws PlumpError PLUMP_CONFIG if they are damaged */
+  exceptionsOf(uid: number): Exceptions {
+    if (!this.#exceptions.has(uid))
+      this.#exceptions.set(uid, readList(this.#fileOf(uid, '.defaults'), decodeDefaultsFile));
+    return this.#exceptions.get(uid) ?? NO_EXCEPTIONS;
   }
 
   /** @throws PlumpError PLUMP_DISK */
   save(uid: number, next: Confinement | undefined): void {
-    const file = this.#fileOf(uid);
+    this.#lists.delete(uid);
+    this.#write(this.#fileOf(uid), next);
+  }
+
+  /** @throws PlumpError PLUMP_DISK */
+  saveExceptions(uid: number, next: Exceptions | undefined): void {
+    this.#exceptions.delete(uid);
+    this.#write(this.#fileOf(uid, '.defaults'), next);
+  }
+
+  #write(file: string, next: Confinement | Exceptions | undefined): void {
     try {
       mkdirSync(path.dirname(file), { recursive: true, mode: 0o700 });
       if (next === undefined) rmSync(file, { force: true });
@@ -76,8 +103,6 @@ export class Confinements {
       for (const directory of [path.dirname(file), this.#deps.stateDirectory]) flush(directory);
     } catch (cause) {
       throw writeError('your list', path.dirname(file), cause);
-    } finally {
-      this.#lists.delete(uid);
     }
   }
 
@@ -94,16 +119,26 @@ export class Confinements {
     );
     checkListedDisks(rules, withoutJobMounts(mountsAtLastChange()));
     const digest = digestOf([user.uid, grant, await Promise.all(places.map(identityOf))]);
-    if (digest === this.#last?.digest) return { ...user, grant: digest };
+    return { ...user, grant: this.#store(digest, grant) };
+  }
+
+  /** Returns the digest by which a job's user names these default rules. */
+  storeDefaults(uid: number, exceptions: Exceptions, home: string, rules: readonly Rule[]): string {
+    const grant: Grant = { lists: digestOf(exceptions), home, rules };
+    return this.#store(digestOf([uid, grant]), grant);
+  }
+
+  #store(digest: string, grant: Grant): string {
+    if (digest === this.#last?.digest) return digest;
     const file = this.#grantFile(digest);
     mkdirSync(path.dirname(file), { recursive: true, mode: 0o700 });
     if (!existsSync(file)) saveState(file, grant);
     this.#last = { digest, grant };
-    return { ...user, grant: digest };
+    return digest;
   }
 
-  /** Returns undefined unless the user is confined. @throws PlumpError PLUMP_REFUSED if her rules are gone */
-  grantOf({ grant }: JobUser): Grant | undefined {
+  /** Returns the rules of the user's list, or her default ones. @throws PlumpError PLUMP_REFUSED if they are gone */
+  grantOf({ defaults, grant = defaults }: JobUser): Grant | undefined {
     if (grant === undefined) return undefined;
     const stored = grant === this.#last?.digest ? this.#last.grant : readState(this.#grantFile(grant), decodeGrant);
     if (stored === undefined) throw new PlumpError('PLUMP_REFUSED', "the job's confinement is not known");
@@ -123,7 +158,9 @@ export class Confinements {
   isCurrent(user: JobUser): boolean {
     try {
       const listed = this.listOf(user.uid);
-      return this.grantOf(user)?.lists === (listed && this.#digestOfLists(user.uid, listed));
+      const { lists } = this.grantOf(user) ?? {};
+      if (listed !== undefined) return lists === this.#digestOfLists(user.uid, listed);
+      return lists === undefined || lists === digestOf(this.exceptionsOf(user.uid));
     } catch {
       return false;
     }
@@ -147,21 +184,20 @@ export class Confinements {
   }
 
   /** Returns where home has a file that a host has named, or undefined if the job cannot have it. */
-  placeOf(user: JobUser, file: string): { readonly path: string; readonly isListed: boolean } | undefined {
+  placeOf(user: JobUser, file: string): string | undefined {
     const grant = this.grantOf(user);
-    if (grant === undefined) return { path: file, isListed: true };
+    if (grant === undefined) return file;
     const rule = file === path.resolve(file) ? ruleOf(grant.rules, file) : undefined;
     if (rule === undefined || rule.kind === 'hide') return undefined;
-    const real = rule.kind === 'private' ? bytesOf(sourceOf(user.uid, rule)) + file.slice(rule.path.length) : file;
-    return { path: real, isListed: rule.kind === 'write' };
+    return rule.kind === 'private' ? bytesOf(sourceOf(user.uid, rule)) + file.slice(rule.path.length) : file;
   }
 
   #digestOfLists(uid: number, listed: Confinement): string {
     return digestOf([listed, this.#deps.installedOf(uid)]);
   }
 
-  #fileOf(uid: number): string {
-    return path.join(this.#deps.stateDirectory, 'confined', `${uid}.json`);
+  #fileOf(uid: number, suffix = ''): string {
+    return path.join(this.#deps.stateDirectory, 'confined', `${uid}${suffix}.json`);
   }
 
   #grantFile(digest: string): string {
@@ -169,12 +205,12 @@ export class Confinements {
   }
 }
 
-function readList(file: string): Confinement | undefined {
+function readList<List>(file: string, decode: (value: unknown, name: string) => { list: List }): List | undefined {
   try {
-    return decodeFile(JSON.parse(readFileSync(file, 'utf8')), file).list;
+    return decode(JSON.parse(readFileSync(file, 'utf8')), file).list;
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    const hint = "run 'plumpos confine --off', and list your directories again";
+    const hint = "run 'plumpos confine --off', and list your paths again";
     throw new PlumpError('PLUMP_CONFIG', `your list of 'plumpos confine' in ${file} cannot be read`, { hint, cause });
   }
 }

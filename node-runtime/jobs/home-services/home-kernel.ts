@@ -1,4 +1,5 @@
 // Starts the services that a home provides to its jobs: the file servers, and the NAT for their network.
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { Clock } from '../../common/base/clock.ts';
 import type { Log } from '../../common/base/log.ts';
@@ -51,6 +52,7 @@ export function startHomeKernel(options: HomeKernelOptions): HomeKernel & AsyncD
     restrict: (...rest) => files.restrict(...rest),
     rest: (member, user) => files.rest(member, user),
     fence: (member, user) => files.fence(member, user),
+    lacksFuse: () => !existsSync('/dev/fuse'),
     homeMounts: async (wanted) => readHomeMounts(wanted),
     async route(address, to, uid) {
       await Promise.all([options.userLinks?.connect(uid, address), network.route(address, to, uid)]);

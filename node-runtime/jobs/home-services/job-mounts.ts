@@ -1,8 +1,8 @@
-// Decides which mounts a new job has, and which rules if its user is confined.
+// Decides which mounts a new job has, and which rules.
 import type { Clock } from '../../common/base/clock.ts';
 import type { Log } from '../../common/base/log.ts';
 import type { ChosenMounts, HomeKernel } from '../../common/model/job/guest-ops.ts';
-import type { HomeMount, JobUser } from '../../common/model/job/job-spec.ts';
+import type { HomeMount, JobSpec, JobUser } from '../../common/model/job/job-spec.ts';
 import { isInGnomeShares } from '../../common/model/runtime-state.ts';
 import { Accounts } from './accounts.ts';
 import { enter } from './linux/read-home-mounts.ts';
@@ -13,7 +13,10 @@ import { bytesOf, textOf } from '../../common/base/byte-text.ts';
 import { PlumpError } from '../../common/base/errors.ts';
 import type { Confinement } from '../../common/model/job/confinement.ts';
 import type { Confinements, Grant } from './confinements.ts';
+import { wishesOf } from './core/default-rules.ts';
 import { type Owner, ruleOf } from './core/grant-rules.ts';
+import { DefaultGrants } from './default-grants.ts';
+import type { WantedFile } from '../../system/linux/files/access-check.ts';
 
 /** A job's user with her grant, and the list from which that was made. */
 export interface Confined extends Grant {
@@ -28,14 +31,23 @@ export interface JobFiles extends ChosenMounts {
 
 export class JobMounts {
   /** Only a head has them. */
-  confinements: Confinements | undefined;
+  readonly confinements: Confinements | undefined;
+  readonly #defaults: DefaultGrants | undefined;
   readonly #kernel: Pick<HomeKernel, 'homeMounts'>;
   readonly #listed: Pick<ListedMounts, 'of'>;
   readonly #passable: PassableMounts;
   readonly #accounts: Accounts;
   readonly #realHomes = new Map<string, string>();
 
-  constructor(kernel: Pick<HomeKernel, 'homeMounts'>, listed: Pick<ListedMounts, 'of'>, clock: Clock, log: Log) {
+  constructor(
+    kernel: Pick<HomeKernel, 'homeMounts'>,
+    listed: Pick<ListedMounts, 'of'>,
+    clock: Clock,
+    log: Log,
+    confinements?: Confinements,
+  ) {
+    this.confinements = confinements;
+    this.#defaults = confinements && new DefaultGrants(confinements, clock);
     this.#kernel = kernel;
     this.#listed = listed;
     this.#passable = new PassableMounts(clock);
@@ -85,14 +97,38 @@ export class JobMounts {
     return { ...(confinements.grantOf(confined) as Grant), user: confined, list };
   }
 
+  /** Returns a user who is not confined as the servers of this job get her. */
+  async withDefaults(
+    { uid, gid, groups }: JobUser,
+    program: Pick<JobSpec, 'umask' | 'env' | 'sshAgent'>,
+    chosen: ChosenMounts,
+  ): Promise<JobUser> {
+    const user = { uid, gid, groups };
+    if (this.#defaults === undefined || uid === 0) return user;
+    // A directory service that does not answer must not open her files.
+    const variable = program.env.find((entry) => entry.startsWith('HOME=/'))?.slice('HOME='.length);
+    const { home = variable } = await this.#accounts.of(user);
+    const real = home === undefined ? '/' : bytesOf(await this.#realPathOf(home));
+    return real === '/' ? user : await this.#defaults.of(user, real, wishesOf(program), chosen);
+  }
+
+  /** Returns the files that a host could not open for this result of {@link withDefaults}. */
+  async refusedAmong<File extends WantedFile>(user: JobUser, files: readonly File[]): Promise<File[]> {
+    return (await this.#defaults?.refusedAmong(user, files)) ?? [];
+  }
+
   /** @throws PlumpError PLUMP_REFUSED if the user has no home directory */
   async ownerOf(user: JobUser): Promise<Owner> {
     const { home } = await this.#accounts.of(user);
     if (home === undefined)
       throw new PlumpError('PLUMP_REFUSED', 'your account has no home directory, or cannot be looked up now');
-    // A network mount can hang, so another process resolves the links.
+    return { uid: user.uid, home: await this.#realPathOf(home) };
+  }
+
+  /** A network mount can hang, so another process resolves the links. */
+  async #realPathOf(home: string): Promise<string> {
     const real = this.#realHomes.get(home) ?? (await runCommand('realpath', ['-m', '--', textOf(home)])).slice(0, -1);
     this.#realHomes.set(home, real);
-    return { uid: user.uid, home: real };
+    return real;
   }
 }

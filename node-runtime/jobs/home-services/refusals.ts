@@ -1,4 +1,4 @@
-// Words the notes that a confined user's servers have left about one job (jobs/homefs/server/confined/confinement.c).
+// Words the refusals that a user's servers have noted about one job (jobs/homefs/server/confined/confinement.c).
 import { lstatSync, type Stats } from 'node:fs';
 import path from 'node:path';
 import { textOf } from '../../common/base/byte-text.ts';
@@ -41,6 +41,16 @@ export function wordRefusal(kind: Kind, bytes: string, context: Context): string
     default:
       return wordPrivateNote(kind, bytes, context);
   }
+}
+
+/** A directory of programs or login files is allowed as a whole, because a new file there often has a temporary name. */
+export function wordDefaultRefusal(kind: Kind, bytes: string, { rules }: Context): string {
+  const rule = ruleOf(rules, bytes);
+  const isReadOnly = kind === 'write' && (rule?.kind === 'read' || rule?.kind === 'system');
+  const word = shellWord(shown(isReadOnly ? rule.path : bytes));
+  const hide = kind === 'read' ? `; if it can do without: plumpos confine --hide ${word}` : '';
+  const cure = `run it with --home --nomig${hide}; or give it to them: plumpos confine --allow ${word}`;
+  return `the job fails, because other PCs may not ${kind === 'read' ? 'read' : 'change'} ${shown(bytes)} (${cure})`;
 }
 
 /** Git runs the hooks in .git, so no cure opens that. */

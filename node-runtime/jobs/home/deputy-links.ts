@@ -1,24 +1,26 @@
 // Tells the file servers which process is each job's deputy. jobs/homefs/server/deputies.c reads the links.
 import { chmodSync, mkdirSync, renameSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
+import { appendsName } from '../../common/model/job/appends.ts';
 import { removeFile } from '../../system/linux/files/remove-file.ts';
 import { sharedDirectory } from '../home-services/file-traffic.ts';
 import { currentDeputy, type Job } from '../job/core/job.ts';
-import { hasEnded } from '../job/core/job-state.ts';
 import type { Journal } from './core/job-table.ts';
 
 /**
  * Keeps a symbolic link from a job's id to its deputy's PID for as long as the journal has the job, which is from
  * before its first copy until after its last. The links are in RAM, so they are written synchronously.
- * The word `home` follows while a copy of the job may have files open at home without a server.
+ * The number of the job's command follows the PID, and for a job of a sweep the name of its record of appends.
  * @param run the agent's directory below /run
  */
-export function withDeputyLinks(journal: Journal, run: string, self: string, recovered: readonly Job[]): Journal {
+export function withDeputyLinks(journal: Journal, run: string, recovered: readonly Job[]): Journal {
   const directory = path.join(sharedDirectory(run), 'deputies');
   const targets = new Map<string, string>();
   const link = (job: Job): void => {
-    const isAtHome = job.local || (!hasEnded(job) && job.staleCopies.some(({ member }) => member === self));
-    const target = `${currentDeputy(job).pid}${isAtHome ? ' home' : ''}`;
+    const label = job.options.task?.label;
+    const target = [`${currentDeputy(job).pid}.${job.earlierCommands ?? 0}`, label && appendsName(label)]
+      .filter(Boolean)
+      .join(' ');
     if (targets.get(job.id) === target) return;
     // A server takes a job without a link for ended, so the link is replaced in one step.
     const next = path.join(directory, 'next');

@@ -1,5 +1,5 @@
 // Finds what a command needs that only its home has, so that the job gives the same result as the plain command.
-import { lstatSync, statSync } from 'node:fs';
+import { lstatSync } from 'node:fs';
 import path from 'node:path';
 import { textOf } from '../../common/base/byte-text.ts';
 import { mountOf, touchedMounts } from '../job/core/home-mounts.ts';
@@ -16,6 +16,7 @@ export interface HomeNeeds {
   readonly mounts: readonly UnfollowedMount[];
   /** The other things that keep it at home. */
   readonly used: readonly Obstacle[];
+  readonly mayLockDirectory: boolean;
   /** Messages for the user. */
   readonly notes: readonly string[];
   /** Its SQLite databases in WAL mode. `isOpen` means that some process appears to have one open. */
@@ -42,13 +43,10 @@ export function findHomeNeeds(request: RunRequest, context: NeedsContext): HomeN
     isOpen: inspect(`${file}-shm`, context, () => true) === true,
   }));
   const inMemory = clues.sharedMemory.map((entry) => ({ ...entry, exists: isPresent(textOf(entry.path)) }));
-  const each = (
-    kind: 'unreadable-program' | 'memory-file' | 'home-fifo' | 'locks-directory',
-    files: readonly string[],
-  ) => files.map((file) => obstacle(kind, { path: file }));
+  const each = (kind: 'unreadable-program' | 'memory-file' | 'home-fifo', files: readonly string[]) =>
+    files.map((file) => obstacle(kind, { path: file }));
   const shared = (isWanted: (entry: (typeof inMemory)[number]) => boolean) =>
     inMemory.filter(isWanted).map((entry) => entry.path);
-  const isDirectory = (file: string) => inspect(file, context, (opened) => statSync(opened).isDirectory()) === true;
   const certain = [
     ...extras.flatMap(({ fd, kind }) =>
       typeof kind === 'object' && 'real' in kind ? obstacle('home-descriptor', { fd }) : [],
@@ -65,9 +63,7 @@ export function findHomeNeeds(request: RunRequest, context: NeedsContext): HomeN
       shared(({ exists, isArgument }) => exists !== isArgument),
     ),
     ...each('home-fifo', request.specials),
-    ...each('locks-directory', clues.locked.filter(isDirectory)),
     // With --home the user lets the job migrate, and it has System V objects of its own.
-    ...(clues.callsFlock && request.where !== 'home' ? [obstacle('calls-flock')] : []),
     ...(clues.usesSystemV && request.where !== 'home' ? [obstacle('calls-system-v')] : []),
     ...(clues.asksForWal && databases.length === 0 ? [obstacle('asks-for-wal')] : []),
   ];
@@ -76,6 +72,7 @@ export function findHomeNeeds(request: RunRequest, context: NeedsContext): HomeN
     used: context.isSentAway ? certain : [...certain, ...suspected],
     notes: request.dropped.map((fd) => `the job does not get descriptor ${fd}, which cannot reach other members`),
     databases,
+    mayLockDirectory: clues.callsFlock && !context.isSentAway,
   };
 }
 

@@ -13,7 +13,7 @@ import { jobAround, type Process } from './inner-jobs.ts';
 export async function pinForStore(home: Home, caller: Process, use: 'uses-store' | 'submits-jobs'): Promise<void> {
   const job = jobAround(home, caller);
   if (job.pinned.some(({ kind }) => kind === use)) return;
-  if (!job.local) throw new PlumpError('PLUMP_REFUSED', 'it has been away from its home');
+  if (job.moves > 0) throw new PlumpError('PLUMP_REFUSED', 'it has been away from its home');
   if (job.options.checkpointMs !== undefined)
     throw new PlumpError('PLUMP_REFUSED', 'it has checkpoints, after which it would submit its jobs again');
   if (!isStarting(job) && job.state.name !== 'running') throw new PlumpError('PLUMP_BUSY', 'it is migrating');

@@ -30,7 +30,7 @@ static struct sockaddr_un address_of(const char *name)
 	return address;
 }
 
-static int send_and_close(int socket, const void *bytes, size_t length, int fd)
+int control_send(int socket, const void *bytes, size_t length, int fd)
 {
 	union descriptor_space space = { 0 };
 	struct msghdr message = { .msg_iov = &(struct iovec){ (void *)bytes, length }, .msg_iovlen = 1 };
@@ -48,8 +48,7 @@ static int send_and_close(int socket, const void *bytes, size_t length, int fd)
 	return error;
 }
 
-/* Returns whether a message of this length has arrived. */
-static int receive(int socket, void *bytes, size_t length, int *fd)
+int control_receive(int socket, void *bytes, size_t length, int *fd)
 {
 	union descriptor_space space = { 0 };
 	struct msghdr message = { .msg_iov = &(struct iovec){ bytes, length }, .msg_iovlen = 1 };
@@ -81,12 +80,12 @@ void control_serve(void)
 	if (connection < 0)
 		return;
 	if (getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){ sizeof peer }) == 0 &&
-	    (peer.uid == 0 || peer.uid == getuid()) && receive(connection, &message, sizeof message, &fd) &&
+	    (peer.uid == 0 || peer.uid == getuid()) && control_receive(connection, &message, sizeof message, &fd) &&
 	    (peer.uid == 0 || message.type == CONTROL_BORROW)) {
 		message.path[sizeof message.path - 1] = 0;
 		error = handler(&message, &fd);
 	}
-	send_and_close(connection, &error, sizeof error, fd);
+	control_send(connection, &error, sizeof error, fd);
 	close(connection);
 }
 
@@ -101,7 +100,7 @@ static int await_answer(int connection, int *fd)
 		if (fds[1].revents != 0)
 			control_serve();
 	}
-	return receive(connection, &error, sizeof error, fd) ? error : ECONNRESET;
+	return control_receive(connection, &error, sizeof error, fd) ? error : ECONNRESET;
 }
 
 int control_call(const char *name, const struct control_message *message, int *fd)
@@ -109,7 +108,7 @@ int control_call(const char *name, const struct control_message *message, int *f
 	struct sockaddr_un address = address_of(name);
 	int connection = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	int error = connect(connection, (struct sockaddr *)&address, sizeof address) < 0 ? errno : 0;
-	int send_error = send_and_close(connection, message, sizeof *message, *fd);
+	int send_error = control_send(connection, message, sizeof *message, *fd);
 	*fd = -1;
 	if (error == 0)
 		error = send_error != 0 ? send_error : await_answer(connection, fd);

@@ -3,6 +3,7 @@
 #define HOMEFS_CONTROL_H
 
 #include <limits.h>
+#include <stddef.h>
 #include <stdint.h>
 
 struct control_message {
@@ -31,5 +32,11 @@ void control_serve(void);
 
 /* Sends and closes `fd` unless it is -1, and replaces it by the descriptor of the answer. Returns 0 or an errno. */
 int control_call(const char *name, const struct control_message *message, int *fd);
+
+/* Sends one message on any local socket, and with it `fd` unless that is -1. It closes `fd`. Returns 0 or an errno. */
+int control_send(int socket, const void *bytes, size_t length, int fd);
+
+/* Returns whether a message of this length has arrived. `fd` gets its descriptor, or -1. */
+int control_receive(int socket, void *bytes, size_t length, int *fd);
 
 #endif

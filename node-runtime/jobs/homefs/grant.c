@@ -1,4 +1,4 @@
-/* The rules of a confined user, as text. */
+/* The rules of a user's servers, as text. */
 #define _GNU_SOURCE
 #include "grant.h"
 
@@ -19,7 +19,7 @@ char **grant_parse(char **args)
 {
 	for (; *args != NULL && strcmp(*args, "--") != 0; args++) {
 		char *source = cut_at(*args, ':'), *path = source == NULL ? NULL : cut_at(source, ':');
-		if (path == NULL || *path != '/' || strlen(*args) != 1 || strchr("wrsph", **args) == NULL ||
+		if (path == NULL || *path != '/' || strlen(*args) != 1 || strchr("wrsphaAcHei", **args) == NULL ||
 		    rule_count == MAX_RULES)
 			die("a rule of the confinement is invalid");
 		rules[rule_count++] = (struct rule){ (enum rule_kind)(*args)[0], path, *source == 0 ? path : source };
@@ -27,12 +27,28 @@ char **grant_parse(char **args)
 	return args + (*args != NULL);
 }
 
-enum rule_kind grant_kind_among(const char *path, int count)
+int grant_is_default(void)
+{
+	return rules[0].kind == RULE_ALL || rules[0].kind == RULE_ALL_MODES;
+}
+
+int grant_is_list(void)
+{
+	return rule_count > 0 && !grant_is_default();
+}
+
+const struct rule *grant_rule_among(const char *path, int count)
 {
 	while (count-- > 0)
 		if (below(path, rules[count].path) != NULL)
-			return rules[count].kind;
-	return RULE_NONE;
+			return &rules[count];
+	return NULL;
+}
+
+enum rule_kind grant_kind_among(const char *path, int count)
+{
+	const struct rule *rule = grant_rule_among(path, count);
+	return rule == NULL ? RULE_NONE : rule->kind;
 }
 
 enum rule_kind grant_kind_of(const char *path)
@@ -42,7 +58,7 @@ enum rule_kind grant_kind_of(const char *path)
 
 int grant_allows_reading(enum rule_kind kind)
 {
-	return kind != RULE_NONE && kind != RULE_HIDE;
+	return kind != RULE_NONE && kind != RULE_HIDE && kind != RULE_CLOSED;
 }
 
 int grant_allows_writing(enum rule_kind kind)
@@ -53,13 +69,23 @@ int grant_allows_writing(enum rule_kind kind)
 int grant_leads_to_rule(const char *path)
 {
 	for (int i = 0; i < rule_count; i++)
-		if (below(rules[i].path, path) != NULL)
+		if (below(rules[i].path, path) != NULL && (rules[i].kind != RULE_WRITE || !grant_is_default()))
 			return 1;
 	return 0;
 }
 
+static int open_without_links(const char *path, unsigned flags)
+{
+	struct open_how how = { .flags = O_PATH | O_CLOEXEC | flags, .resolve = RESOLVE_NO_SYMLINKS };
+	return (int)syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof how);
+}
+
 int grant_open_exactly(const char *path)
 {
-	struct open_how how = { .flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_NO_SYMLINKS };
-	return (int)syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof how);
+	return open_without_links(path, 0);
+}
+
+int grant_open_itself(const char *path)
+{
+	return open_without_links(path, O_NOFOLLOW);
 }

@@ -41,11 +41,12 @@ static void allow(int ruleset, int fd, uint64_t rights)
 	close(fd);
 }
 
-void landlock_restrict_self(int own)
+void landlock_restrict_self(int notes, int logs)
 {
 	uint64_t all = RIGHTS_OF_VERSION_2 | (landlock_version() >= 3 ? TRUNCATE : 0);
 	int ruleset = (int)syscall(CREATE_RULESET, &all, sizeof all, 0);
-	allow(ruleset, dup(own), all);
+	allow(ruleset, dup(notes), all);
+	allow(ruleset, dup(logs), all);
 	/* The server reads its mount table and the settings fs.protected_*. No volume has /proc. */
 	allow(ruleset, grant_open_exactly("/proc"), READ_FILE);
 	for (const struct rule *rule = rules; rule < rules + rule_count; rule++)

@@ -5,7 +5,7 @@
 /* Returns the version of the kernel's Landlock. It ends the process if that cannot confine a server. */
 long landlock_version(void);
 
-/* It cannot be undone, and holds only for the threads that start later. `own` is a further writable directory. */
-void landlock_restrict_self(int own);
+/* It cannot be undone, and holds only for the threads that start later. Both directories stay writable. */
+void landlock_restrict_self(int notes, int logs);
 
 #endif

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "extents.h"
+
 static size_t mask_length(const struct page_change *change)
 {
 	return (change->length + 7) / 8;
@@ -34,10 +36,29 @@ int page_change_compare(struct page_change *change, const uint8_t *old)
 	return 1;
 }
 
-uint8_t *page_change_encode_masked(const struct page_change *change, uint8_t *out)
+/* Returns a word in which each byte is 0xff if its bit is set. */
+static uint64_t spread(uint8_t bits)
+{
+	const uint64_t ones = 0x0101010101010101ULL;
+	return ((((bits * ones) & 0x8040201008040201ULL) + 0x7f * ones) >> 7 & ones) * UINT8_MAX;
+}
+
+uint64_t page_change_hash_replaced(const struct page_change *change, const uint8_t *old)
+{
+	uint64_t words[PAGE_BYTES / 8] = { 0 };
+	memcpy(words, old, change->length);
+	for (size_t i = 0; i < mask_length(change); i++)
+		words[i] &= spread(change->mask[i]);
+	return extents_hash(words, change->length);
+}
+
+uint8_t *page_change_encode_masked(const struct page_change *change, const uint8_t *old, uint8_t *out)
 {
 	size_t words = mask_length(change);
+	uint64_t hash = old == NULL ? 0 : page_change_hash_replaced(change, old);
 	*out++ = CHANGE_MASKED;
+	memcpy(out, &hash, sizeof hash);
+	out += sizeof hash;
 	memcpy(out, change->mask, words);
 	out += words;
 	for (size_t i = 0; i < words; i++) {
@@ -97,7 +118,7 @@ int page_change_decode(struct page_change *change, uint64_t *hash, const uint8_t
 	case CHANGE_NONE:
 		return kind;
 	case CHANGE_MASKED:
-		return take_masked(change, in, end) ? kind : -1;
+		return take(hash, sizeof *hash, in, end) && take_masked(change, in, end) ? kind : -1;
 	case CHANGE_HASHED:
 		return take(hash, sizeof *hash, in, end) && take(change->bytes, change->length, in, end) ? kind : -1;
 	default:

@@ -6,7 +6,8 @@
 
 enum change_kind {
 	CHANGE_NONE,
-	/* A mask with one bit for each byte follows, and then the bytes whose bits are set. */
+	/* The hash of the replaced bytes follows, or 0 if they are not known, then a mask with one bit for each byte,
+	   and then the new bytes. */
 	CHANGE_MASKED,
 	/* The hash of the page's baseline follows, and then all bytes. The server has to find the changed ones. */
 	CHANGE_HASHED,
@@ -31,8 +32,11 @@ static inline size_t length_in_page(uint64_t offset, uint64_t end)
 /* Sets the mask to the bytes that differ from `old`. Returns whether there are any. */
 int page_change_compare(struct page_change *change, const uint8_t *old);
 
-/* These write the change, beginning with its kind, and return the end of the output. */
-uint8_t *page_change_encode_masked(const struct page_change *change, uint8_t *out);
+/* Returns the hash of those bytes of `old` that the change replaces. */
+uint64_t page_change_hash_replaced(const struct page_change *change, const uint8_t *old);
+
+/* These write the change, beginning with its kind, and return the end of the output. `old` may be NULL. */
+uint8_t *page_change_encode_masked(const struct page_change *change, const uint8_t *old, uint8_t *out);
 uint8_t *page_change_encode_hashed(const struct page_change *change, uint64_t hash, uint8_t *out);
 
 /* Reads a change whose length is set, and advances `in`. Returns its kind, or -1 if it is invalid. */

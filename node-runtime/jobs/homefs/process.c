@@ -15,6 +15,7 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/random.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -63,13 +64,46 @@ struct account account_of(char *text)
 	return account;
 }
 
-void become(const struct account *account, const char *oom_score)
+/* A container may forbid this. The process then merely has the usual protection. */
+static void set_oom_score(const char *oom_score)
 {
-	uid_t uid = account->uid;
-	/* A container may forbid this. The process then merely has the usual protection. */
 	int score = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 	write_all(score, oom_score, strlen(oom_score));
 	close(score);
+}
+
+int start_helper(const char *command, const char *argument)
+{
+	int ends[2];
+	pid_t child = socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0 ? -1 : fork();
+	if (child < 0)
+		die("cannot start a process: %s", strerror(errno));
+	if (child == 0) {
+		setsid();
+		set_oom_score(OOM_PROTECTED);
+		dup2(ends[1], STDIN_FILENO);
+		close(STDOUT_FILENO);
+		close(STDERR_FILENO);
+		execve("/proc/self/exe", (char *[]){ "homefs", (char *)command, (char *)argument, NULL }, environ);
+		_exit(1);
+	}
+	close(ends[1]);
+	return ends[0];
+}
+
+void raise_descriptor_limit(unsigned wanted)
+{
+	struct rlimit limit = { wanted, wanted };
+	if (setrlimit(RLIMIT_NOFILE, &limit) == 0 || getrlimit(RLIMIT_NOFILE, &limit) < 0)
+		return;
+	limit.rlim_cur = limit.rlim_max;
+	setrlimit(RLIMIT_NOFILE, &limit);
+}
+
+void become(const struct account *account, const char *oom_score)
+{
+	uid_t uid = account->uid;
+	set_oom_score(oom_score);
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGXFSZ, SIG_IGN);
 	if (uid == 0)
@@ -86,15 +120,6 @@ void announce(unsigned port)
 	dprintf(STDOUT_FILENO, "ready %d %u\n", getpid(), port);
 	if (read_some(STDOUT_FILENO, &byte, 1) != 1)
 		die("the agent has not recorded this process");
-}
-
-char *read_text(const char *path, char *text, size_t capacity)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t length = read_some(fd, text, capacity - 1);
-	close(fd);
-	text[length < 0 ? 0 : length] = 0;
-	return text;
 }
 
 unsigned read_setting(const char *path)

@@ -34,11 +34,14 @@ void become(const struct account *account, const char *oom_score);
 /* Jobs lose their files with such a process, so the OOM killer must spare it. */
 #define OOM_PROTECTED "-1000"
 
+/* Runs `homefs COMMAND [ARGUMENT]`, which keeps root. Returns a socket for messages, whose other end is its stdin. */
+int start_helper(const char *command, const char *argument);
+
+/* Comes as close to the wanted limit as it may. */
+void raise_descriptor_limit(unsigned wanted);
+
 /* Prints `ready PID PORT`, and returns once the agent has recorded that and answered with a byte on stdout. */
 void announce(unsigned port);
-
-/* Reads the start of a file of /proc into `text` and returns that. It is empty on failure. */
-char *read_text(const char *path, char *text, size_t capacity);
 
 /* Returns the number in a file of /proc/sys, or 0. */
 unsigned read_setting(const char *path);

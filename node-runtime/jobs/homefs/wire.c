@@ -12,6 +12,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "buffers.h"
 #include "compression.h"
 #include "link-meter.h"
 #include "native/clock.h"
@@ -70,7 +71,7 @@ static struct message *message_of(struct frame frame, const void *first, size_t 
                                   size_t second_length)
 {
 	size_t length = first_length + second_length;
-	struct message *message = allocate(sizeof *message + frame_bytes(length));
+	struct message *message = buffer_allocate(sizeof *message + frame_bytes(length));
 	unsigned char *payload = message->bytes + sizeof frame;
 	if (first_length > 0)
 		memcpy(payload, first, first_length);
@@ -109,7 +110,7 @@ static int acknowledge(uint64_t count)
 			return -1;
 		oldest = message->next;
 		kept_bytes -= message->length;
-		free(message);
+		buffer_free(message);
 	}
 	return 0;
 }

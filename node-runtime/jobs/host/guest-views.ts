@@ -7,6 +7,7 @@ import { missingControllers } from './linux/guest-cgroup.ts';
 import { guestUsage } from './linux/guest-usage.ts';
 import { sampledImageBytes } from './linux/image-bytes.ts';
 import { UsageCache } from './resources/usage-cache.ts';
+import { containerHold } from './guard/containers.ts';
 import { ignoredSignalsOf } from './tasks/ignored-signals.ts';
 
 export class GuestViews {
@@ -14,7 +15,7 @@ export class GuestViews {
 
   of(guest: Guest, now: number): GuestView {
     const { spec, want } = guest.record;
-    const hold = spec?.guard && guardOf(guest)?.hold;
+    const hold = spec?.guard && (containerHold(guest) ?? guardOf(guest)?.hold);
     return {
       ref: guest.ref,
       uid: want.uid,
@@ -41,7 +42,7 @@ function usageOf({ cgroup, record }: Guest, cpuMs: number) {
     cpuMs,
     waitedMs: Math.round(waitedMs),
     usage: guestUsage(cgroup),
-    ...ignoredSignalsOf(pids, record.spec?.parent),
+    ...ignoredSignalsOf(pids.filter((pid) => pid !== record.pid)),
   };
 }
 

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import os from 'node:os';
 import { PlumpError } from '../../common/base/errors.ts';
+import { pollUntil } from '../../common/base/poll-until.ts';
 import { sharesAddress } from '../job/core/addresses.ts';
 import type { HostOps, ImageReceiver, SendImages } from '../../common/model/job/guest-ops.ts';
 import type { GuestExit, GuestRef, GuestView, LaneOffer, Reservation } from '../../common/model/job/guest.ts';
@@ -19,11 +20,10 @@ import { reservedRecord } from './core/guest-life.ts';
 import { decodeGuestRecord } from './core/guest-record.ts';
 import { cantMove } from './source/cant-move.ts';
 import { dumpGuest, sendGuest } from './source/dump-guest.ts';
-import { unlockGuest } from './files/guest-locks.ts';
 import { quiesceGuest } from './source/quiesce-guest.ts';
 import { linkGuest, precopyGuest } from './source/precopy-guest.ts';
 import { prepareGuest, receiveMemory, receiveRest } from './target/receive-images.ts';
-import { activateGuest, freeImagesSoon, preparedGuest, restoreGuest } from './target/restore-guest.ts';
+import { activateGuest, freeImagesSoon, restoreGuest } from './target/restore-guest.ts';
 import { resumeGuest } from './source/resume-guest.ts';
 import { signalGuest } from './tasks/signal-guest.ts';
 import { startGuest } from './start/start-guest.ts';
@@ -32,6 +32,9 @@ import { scanGuest } from './guard/adapt-guest.ts';
 import { dropHold } from './guard/guard-state.ts';
 import { EndedOrphans } from './ended-orphans.ts';
 import { listLibraries } from './files/libraries.ts';
+
+/** A home that has rebooted gives its addresses out again before its hosts have removed its earlier guests. */
+const ADDRESS_WAIT = { intervalMs: 100, timeoutMs: 15_000 };
 
 /** This member's admission rules. `promised` is the memory that is reserved for guests and not used yet. */
 export interface HostRules extends LaneRules {
@@ -76,6 +79,8 @@ export class Guests implements HostOps, ImageReceiver {
    * @throws PlumpError PLUMP_REFUSED with the reason
    */
   async reserve(ref: GuestRef, want: Reservation): Promise<void> {
+    const isFree = () => this.#sharedAddress(ref, want) === undefined;
+    if (!isFree()) await pollUntil(isFree, { ...ADDRESS_WAIT, clock: this.#context.clock });
     for (let closing; (closing = this.#lanes.makeWayFor(ref, want)); ) await closing;
     const existing = this.#guests.get(keyOf(ref));
     if (existing?.record.token === want.token && existing.ref.home === ref.home)
@@ -176,10 +181,6 @@ export class Guests implements HostOps, ImageReceiver {
       assignCpus(guest, spec, this.all());
       return restoreGuest(guest, spec, token, record);
     });
-
-  unlock: HostOps['unlock'] = (ref) => this.#enqueue(ref, unlockGuest);
-
-  prepared: HostOps['prepared'] = (ref) => this.#enqueue(ref, preparedGuest);
 
   go: HostOps['go'] = (ref) => this.#enqueue(ref, activateGuest);
 

@@ -14,6 +14,7 @@ import { decodeDeputyRequest } from '../../jobs/home/wire/decode.ts';
 import type { Job } from '../../jobs/job/core/job.ts';
 import { availableBytes } from '../../system/linux/memory-state.ts';
 import { is32Bit } from '../../common/model/cpu/architecture.ts';
+import type { ChosenMounts } from '../../common/model/job/guest-ops.ts';
 import type { MoveReport, WhyView } from '../../common/model/job/job.ts';
 import { FROZEN_KINDS } from '../../common/model/obstacles/capture-kinds.ts';
 import { obstacle, type Obstacle, textsOf } from '../../common/model/obstacles/obstacle.ts';
@@ -21,7 +22,7 @@ import { noTarget, obstaclesOf, Refusal, whyView, withContext } from '../../comm
 import type { Copies } from './copies.ts';
 import { requestRecords } from './core/job-request.ts';
 import { highestLimits, privateBytesOf } from './core/process.ts';
-import { type Capturable, type Inspection, inspect, type OwnedProcess, stillThere } from './inspect.ts';
+import { type Capturable, type Inspection, inspect, type OwnedProcess, stillThere, usedFiles } from './inspect.ts';
 import type { ProcessLocks } from './process-locks.ts';
 import { hasEnded } from '../../jobs/job/core/job-state.ts';
 
@@ -139,8 +140,10 @@ export class Capturer {
     const { run, locks, inspected } = this.#deps;
     // Both the inspection and the copy use amd64's system call numbers and registers.
     if (run().members.some((member) => member.self && is32Bit(member))) return { reasons: [obstacle('32-bit-home')] };
-    const found = await inspect(process, { ...(await run().kernel.homeMounts()), isQuick });
-    const own = 'reasons' in found ? found.reasons : memoryShortage(found);
+    const mounts = await run().kernel.homeMounts();
+    const found = await inspect(process, { ...mounts, isQuick });
+    const closed = 'reasons' in found || isQuick ? [] : await this.#closedFiles(found, mounts);
+    const own = 'reasons' in found ? found.reasons : [...closed, ...memoryShortage(found)];
     if (!isQuick) inspected(process, textsOf(own));
     const descendants = 'tree' in found ? found.tree : [];
     const holder = locks.holderFor(stillThere(process)) ?? descendants.find((one) => locks.has(one));
@@ -152,8 +155,16 @@ export class Capturer {
     return lock.length + own.length > 0 ? { reasons: [...lock, ...own] } : found;
   }
 
+  /** A captured process uses the file server even at home, so the default rules apply to it at once. */
+  async #closedFiles({ tree }: Capturable, mounts: ChosenMounts): Promise<Obstacle[]> {
+    const { files } = this.#deps.run();
+    const user = await files.withDefaults(tree[0].user, { umask: tree[0].umask, env: [] }, mounts);
+    const refused = await files.refusedAmong(user, usedFiles(tree));
+    return [...new Set(refused.map(({ path }) => path))].map((path) => obstacle('closed-file', { path }));
+  }
+
   /** Starts a job as the process's deputy would. Home calls back to copy the process into it (jobs/home/core/capture.ts). */
-  async #start({ tree, plan, terminal }: Capturable): Promise<Job> {
+  async #start({ tree, plan, terminal, commands }: Capturable): Promise<Job> {
     const [first] = tree;
     const records = requestRecords(first, plan.forwarded, terminal);
     const request = decodeDeputyRequest(Buffer.from(`${records.join('\0')}\0`, 'latin1'));
@@ -162,10 +173,14 @@ export class Capturer {
     const full = new AbortController();
     const limit = new Refusal([obstacle('home-full')]);
     this.#deps.copies.expected.set(pid, plan.forwarded);
+    const capture = {
+      limits: highestLimits(tree),
+      mayLockDirectory: commands?.mayLockDirectory === true,
+    };
     const answer = await runProgram(
-      { ...this.#deps.run(), capture: { parent: first.parent, limits: highestLimits(tree) } },
+      { ...this.#deps.run(), capture },
       { pid, start, user, cwd },
-      request.run,
+      { ...request.run, namedPorts: commands?.namedPorts ?? [] },
       full.signal,
       (kind) => kind === 'queued' && queueMicrotask(() => full.abort(limit)),
     );

@@ -76,7 +76,7 @@ export class Copies implements CaptureOps {
       this.#deps.journalFile(job.id),
       COMMITTED,
       PLUMPOS,
-      deputyVariable(job.id, token, parent, plan.forwarded),
+      deputyVariable(job.id, token, parent, plan.forwarded, job.options.namedPorts),
     ];
     const prepare = step('preparing the deputy', 'prepare', ...handOver, name, ...shortened(argv));
     const copies = await copier.run([...copySteps(tree, plan), prepare]);

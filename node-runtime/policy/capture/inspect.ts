@@ -8,7 +8,7 @@ import { touchedMounts } from '../../jobs/job/core/home-mounts.ts';
 import { checkFileAccess, type WantedFile } from '../../system/linux/files/access-check.ts';
 import type { UnfollowedMount } from '../../common/model/job/guest-ops.ts';
 import type { Mapping } from '../../common/model/job/mapping.ts';
-import { readCommandNeeds } from './command-needs.ts';
+import { type CommandFacts, readCommandNeeds } from './command-needs.ts';
 import { descriptorDoubt } from './core/auto-rules.ts';
 import { confinementObstacles } from './core/confinement.ts';
 import { type CopiedFile, directoryOf } from './core/copied-files.ts';
@@ -43,6 +43,8 @@ export interface Capturable {
   readonly terminal: TerminalState | undefined;
   /** Why it is not captured automatically, although nothing shows that its result would change. */
   readonly doubt?: Obstacle;
+  /** A quick inspection does not read them. */
+  readonly commands?: CommandFacts;
 }
 
 /** The reasons why a process cannot be captured, or else what its capture needs. */
@@ -141,7 +143,7 @@ async function inspectState(stats: readonly ProcessStat[], options: InspectOptio
   ]);
   const around = { unexported, files, directories, outsiders, denied, ...unix };
   const found = judge(locked.tree, around);
-  const reasons = [...('reasons' in found ? found.reasons : []), ...needs, ...ties, ...locked.reasons];
+  const reasons = [...('reasons' in found ? found.reasons : []), ...needs.reasons, ...ties, ...locked.reasons];
   if ('reasons' in found || reasons.length > 0) return { reasons };
   const listings = found.plan.locks.length > 0 ? await lockListingObstacles(tree) : [];
   if (listings.length > 0) return { reasons: listings };
@@ -150,7 +152,7 @@ async function inspectState(stats: readonly ProcessStat[], options: InspectOptio
   const rivals = await rivalObstacles({ locks: found.plan.locks, uid: tree[0].user.uid, ignored, copier });
   if (rivals.length > 0) return { reasons: rivals };
   const [doubt] = displayable([descriptorDoubt(found.plan, around) ?? []].flat());
-  return doubt === undefined ? found : { ...found, doubt };
+  return { ...found, commands: needs.commands, ...(doubt && { doubt }) };
 }
 
 function judge(tree: ProcessTree, around: Surroundings): Inspection {
@@ -166,13 +168,9 @@ function judge(tree: ProcessTree, around: Surroundings): Inspection {
   return reasons.length > 0 ? { reasons } : { tree, plan, terminal };
 }
 
-/** The paths that the tree has open or mapped but its user could not open again, and unwritable directories of copies. */
-async function findDenied(
-  tree: ProcessTree,
-  copied: readonly CopiedFile[],
-  unexported: readonly UnfollowedMount[],
-): Promise<ReadonlySet<string>> {
-  const wanted: WantedFile[] = tree.flatMap(({ cwd, mappings, descriptors }) => [
+/** The paths that a copy of the tree must open again. */
+export function usedFiles(tree: ProcessTree): WantedFile[] {
+  return tree.flatMap(({ cwd, mappings, descriptors }) => [
     { path: cwd, modes: '' },
     ...mappings.map((mapping) => ({ path: mapping.name, modes: writesThrough(mapping) ? 'rw' : 'r' })),
     ...descriptors
@@ -182,6 +180,15 @@ async function findDenied(
         modes: (one.flags & OPEN.path) === 0 ? (['r', 'w'][accessMode(one)] ?? 'rw') : '',
       })),
   ]);
+}
+
+/** The paths that the tree has open or mapped but its user could not open again, and unwritable directories of copies. */
+async function findDenied(
+  tree: ProcessTree,
+  copied: readonly CopiedFile[],
+  unexported: readonly UnfollowedMount[],
+): Promise<ReadonlySet<string>> {
+  const wanted = usedFiles(tree);
   wanted.push(
     ...copied.flatMap((file) => directoryOf(file) ?? []).map((directory) => ({ path: directory, modes: 'w' })),
   );

@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { mkdir, open, rename, rm, statfs } from 'node:fs/promises';
 import path from 'node:path';
+import { syncPath } from '../../system/linux/files/sync-path.ts';
 
 /** Nothing is durable before `sync` of the file and `syncNames`. */
 export interface Disk {
@@ -34,8 +35,8 @@ export function realDisk(directory: string): Disk {
       await using file = await open(at(name), 'a', 0o600);
       await file.writeFile(bytes);
     },
-    sync: (name) => sync(at(name)),
-    syncNames: () => sync(directory),
+    sync: (name) => syncPath(at(name)),
+    syncNames: () => syncPath(directory),
     rename: (from, to) => rename(at(from), at(to)),
     remove: (name) => rm(at(name), { force: true }),
     async space() {
@@ -47,12 +48,7 @@ export function realDisk(directory: string): Disk {
 
 async function create(directory: string): Promise<void> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
-  await sync(path.dirname(directory));
-}
-
-async function sync(name: string): Promise<void> {
-  await using file = await open(name, 'r');
-  await file.sync();
+  await syncPath(path.dirname(directory));
 }
 
 /** A chunk is valid only until the next one is requested. */

@@ -6,6 +6,7 @@ import { PlumpError } from '../../common/base/errors.ts';
 import {
   type Checkpoint,
   checkpointIdOf,
+  hasRunOn,
   resumeBlocker,
   type SavedOutput,
 } from '../../jobs/home/core/checkpoints/checkpoint-store.ts';
@@ -15,10 +16,12 @@ import type { StartAnswer } from '../../jobs/home/core/hooks.ts';
 import type { Caller } from '../../jobs/home/linux/caller.ts';
 import { USER_FILES } from '../../jobs/home/linux/user-files.ts';
 import type { Say } from '../../jobs/home/run-server.ts';
-import type { ResumeRequest } from '../../jobs/home/wire/decode.ts';
+import type { ResumeRequest } from '../../jobs/home/wire/resume-request.ts';
+import { isServed } from '../../jobs/job/core/home-mounts.ts';
 import { currentDeputy } from '../../jobs/job/core/job.ts';
 import { processState } from '../../system/linux/process/process-state.ts';
 import { findNode } from '../../common/model/member/find-node.ts';
+import type { HomeKernel } from '../../common/model/job/guest-ops.ts';
 import type { JobSpec, JobUser, Stdio } from '../../common/model/job/job-spec.ts';
 import type { NodeView } from '../../common/model/member/member.ts';
 import { hasEnded } from '../../jobs/job/core/job-state.ts';
@@ -29,14 +32,15 @@ import { confinedRefusal } from '../../jobs/home/confined-request.ts';
 export interface ResumeDeps {
   readonly home: Pick<Home, 'checkpoints' | 'start' | 'jobs' | 'deputyGone'>;
   readonly members: readonly NodeView[];
-  readonly files: Pick<JobMounts, 'confine'>;
+  readonly kernel: Pick<HomeKernel, 'homeMounts'>;
+  readonly files: Pick<JobMounts, 'confine' | 'withDefaults'>;
 }
 
 /** The caller becomes the deputy of a new job, which keeps its old PID inside. */
 export async function resumeProgram(
-  { home, members, files }: ResumeDeps,
+  { home, kernel, members, files }: ResumeDeps,
   caller: Caller,
-  { id, where, acceptsEdits }: ResumeRequest,
+  { id, where, acceptsEdits, skipsUndo, sendsAgain }: ResumeRequest,
   withdrawn: AbortSignal,
   say: Say,
 ): Promise<StartAnswer> {
@@ -47,20 +51,28 @@ export async function resumeProgram(
   if (checkpoint === undefined || blocker !== undefined)
     throw new PlumpError('PLUMP_REFUSED', `cannot resume checkpoint ${id}: ${blocker}`);
   const { network, stays: _stays, ...spec } = checkpoint.spec;
-  const confined = await files.confine(spec.user, spec.mounts, checkpoint.options.confinement);
+  // The rules of the checkpoint's own time no longer count.
+  const { defaults: _defaults, ...account } = spec.user;
+  const confined = await files.confine(account, spec.mounts, checkpoint.options.confinement);
+  const served = spec.mounts.filter(isServed).map(({ path }) => path);
+  const user = confined?.user ?? (await files.withDefaults(account, spec, await kernel.homeMounts(served)));
   if (confined !== undefined) checkFits(checkpoint, confined);
   if (confined !== undefined) say('option', 'confined=1');
   await endWithoutDeputy(home, id);
   const outputs = await continuedOutputs(USER_FILES, checkpoint, confined !== undefined);
-  say('resumed', describe(checkpoint));
+  say(
+    'resumed',
+    describe(checkpoint, skipsUndo ? undefined : await home.checkpoints.writtenAfterUndo(checkpoint, user)),
+  );
   // A confined user's host could replace a file before the deputy opens it, so that checks the inode again.
   for (const { fd, path, inode } of outputs)
     say('output', `${fd} ${confined === undefined ? 0 : inode} ${Buffer.from(path, 'latin1').toString('hex')}`);
-  for (const note of notesOn(checkpoint, outputs)) say('note', note);
+  for (const note of notesOn(checkpoint, outputs, skipsUndo === true)) say('note', note);
   for (const { port } of checkpoint.options.publish) say('option', `publish=${port}`);
+  for (const port of checkpoint.options.namedPorts ?? []) say('option', `named=${port}`);
   const answer = await home.start({
     deputy: { pid: caller.pid, start: caller.start, token: newToken() },
-    spec: { ...spec, user: confined?.user ?? spec.user },
+    spec: { ...spec, user },
     used: [],
     hostNetwork: false,
     ...(network !== 'host' && { address: network.address }),
@@ -72,6 +84,8 @@ export async function resumeProgram(
       ...(confined && { confinement: confined.list }),
       resumes: id,
       acceptsEditsAfter: acceptsEdits ? [checkpoint.token, ...(previous ? [previous.checkpoint.token] : [])] : [],
+      skipsUndo: skipsUndo === true,
+      sendsAgain: sendsAgain === true,
       where: where?.map((name) => findNode(members, name).overlay) ?? 'best',
     },
     now: true,
@@ -99,10 +113,15 @@ function fallbackNote({ takenAt }: Checkpoint): string {
   return `the newest checkpoint is unusable, so the job continues from the one of ${age} ago ('plumpos events' says why)`;
 }
 
-function notesOn({ files, delivered }: Checkpoint, outputs: readonly SavedOutput[]): string[] {
-  if (files === undefined) return ['an earlier release wrote this checkpoint, so its files cannot be checked'];
-  const repeated = delivered === undefined ? outputs : [];
-  return repeated.map(({ path }) => `the output since the checkpoint will appear again in ${textOf(path)}`);
+function notesOn(checkpoint: Checkpoint, outputs: readonly SavedOutput[], skipsUndo: boolean): string[] {
+  const { files, undo } = checkpoint;
+  if (files === undefined)
+    return ['an earlier release wrote this checkpoint, so its files cannot be checked, and it has no undo log'];
+  const unlogged =
+    'an earlier release wrote this checkpoint, so it has no undo log: what the job has written since may be doubled';
+  const repeated = outputs.filter(({ fd }) => fd !== 1 || undo === undefined || skipsUndo);
+  const notes = repeated.map(({ path }) => `the output since the checkpoint will appear again in ${textOf(path)}`);
+  return [...(undo === undefined ? [unlogged] : []), ...(hasRunOn(checkpoint) ? notes : [])];
 }
 
 /** The deputy of the previous job may have exited so recently that home has not noticed it. */
@@ -120,8 +139,8 @@ function lostGroup(before: JobUser, now: JobUser): string | undefined {
 }
 
 /** Tells the deputy which descriptors it must serve, in the form that jobs/home/native/plumpos/deputy/resume.c reads. */
-function describe({ spec, delivered = [0, 0, 0] }: Checkpoint): string {
-  return [spec.stdio.map(letterOf).join(''), fileCount(spec), ...delivered].join(' ');
+function describe({ spec, delivered = [0, 0, 0] }: Checkpoint, written: number | undefined): string {
+  return [spec.stdio.map(letterOf).join(''), fileCount(spec), written ?? delivered[0], ...delivered.slice(1)].join(' ');
 }
 
 function letterOf(kind: Stdio): string {

@@ -1,5 +1,5 @@
 // Gives each user of a head a private store for detached work, and keeps her supervisor running while there is any.
-import { chmodSync, chownSync, lstatSync, mkdirSync, readdirSync, statSync } from 'node:fs';
+import { lstatSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import type { Clock } from '../../common/base/clock.ts';
 import { messageOf, PlumpError } from '../../common/base/errors.ts';
@@ -9,7 +9,7 @@ import { SerialQueue } from '../../common/base/serial-queue.ts';
 import { flush } from '../../system/linux/files/durable.ts';
 import { getent } from '../../jobs/home-services/linux/getent.ts';
 import { tryLock } from '../../system/linux/files/file-lock.ts';
-import { MOUNT, mount, unmount } from '../../system/linux/files/mounts.ts';
+import { makeUserDirectory, mountForUsers } from '../../system/linux/files/user-directories.ts';
 import { PATHS } from '../../common/model/paths.ts';
 import { BUSY_MARKER, type Numbers } from '../../common/model/job/submission.ts';
 import { NumberCounter } from './number-counter.ts';
@@ -107,26 +107,20 @@ export class Submissions implements AsyncDisposable {
     if (lock === undefined) return false;
     const { gid } = await accountOf(uid);
     if (this.#isClosed) return false;
-    makeDirectory(PATHS.spool, uid, gid);
+    makeUserDirectory(PATHS.spool, uid, gid);
     await runSupervisor(uid, gid, lock);
     return true;
   }
 
   #createStore(uid: number, gid: number): string {
     this.#mount();
-    if (makeDirectory(this.#directory, uid, gid)) flush(this.#directory);
+    if (makeUserDirectory(this.#directory, uid, gid)) flush(this.#directory);
     return path.join(this.#directory, `${uid}`);
   }
 
   /** The mount stays when the agent stops, so that users can still read their results. */
   #mount(): void {
-    mkdirSync(this.#directory, { recursive: true });
-    mkdirSync(PATHS.submissions, { recursive: true, mode: 0o700 });
-    const [stored, mounted] = [statSync(this.#directory), statSync(PATHS.submissions)];
-    if (stored.dev === mounted.dev && stored.ino === mounted.ino) return;
-    chmodSync(this.#directory, 0o711);
-    unmount(PATHS.submissions);
-    mount({ source: this.#directory, target: PATHS.submissions, flags: MOUNT.bind });
+    mountForUsers(this.#directory, PATHS.submissions);
   }
 
   #poll(): void {
@@ -145,13 +139,4 @@ async function accountOf(uid: number): Promise<{ readonly name: string; readonly
   const entry = await getent('passwd', `${uid}`, AbortSignal.timeout(LOOKUP_TIMEOUT_MS));
   if (entry === undefined) throw new PlumpError('PLUMP_REFUSED', `user ${uid} has no account on this PC`);
   return { name: entry[0] ?? '', gid: Number(entry[GID_FIELD]) };
-}
-
-/** Gives a user her own directory below one of root's. Returns whether it is new. */
-function makeDirectory(parent: string, uid: number, gid: number): boolean {
-  const directory = path.join(parent, `${uid}`);
-  if (lstatSync(directory, { throwIfNoEntry: false })?.uid === uid) return false;
-  mkdirSync(directory, { recursive: true, mode: 0o700 });
-  chownSync(directory, uid, gid);
-  return true;
 }

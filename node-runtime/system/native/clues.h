@@ -12,7 +12,8 @@ int clues_mention(const char *text);
 
 /*
  * Adds a `clue=` record for each line of the script that common/guesses/clues.ts may find something in, a `special=`
- * record for each argument that is a FIFO or a socket, and the records of wal-databases.h.
+ * record for each argument that is a FIFO or a socket, a `named=` record for each number in the arguments, the
+ * environment or the script that may be a port, and the records of wal-databases.h.
  */
 void clues_describe(struct text *request, char **env);
 

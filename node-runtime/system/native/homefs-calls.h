@@ -9,23 +9,21 @@
 enum homefs_action {
 	/* The job's tasks are gone, so the server forgets the job after this answer. That also ends its fence. */
 	HOMEFS_FORGET = 1,
-	/*
-	 * This copy of the job goes on, so its locks are no longer shared with another server. The call fails with
-	 * EAGAIN while the server still waits for one of them.
-	 */
+	/* This copy of the job goes on, so its locks are no longer shared with another server. */
 	HOMEFS_OWN_LOCKS = 2,
 	/* The same as HOMEFS_FORGET, unless the job has mappable files. The caller flushes those and asks again. */
 	HOMEFS_FORGET_IF_FLUSHED = 4,
 	/* Only in the answer: the job shares a FIFO with another one on its host. */
 	HOMEFS_SHARES_FIFO = 8,
+	/* Only in the answer: the job has a note of any kind. */
+	HOMEFS_HAS_NOTES = 16,
 };
 
 /* The errors of a job that no file system has caused. */
 enum {
-	/* Its mapped page has also changed at home, when its host no longer had the page's old bytes. */
+	/* Somebody else has changed the bytes that its mapping replaces, or their page if its host has no copy of that.
+	 */
 	HOMEFS_PAGE_CONFLICT = ENOTUNIQ,
-	/* Another member writes the same LMDB database. */
-	HOMEFS_DATABASE_CONFLICT = EREMCHG,
 	/* Home has given up this job, or one with which it shares mapped pages. */
 	HOMEFS_GIVEN_UP = EOWNERDEAD,
 	/* A note at home fails the job. Only its own PID 1 gets this. */
@@ -87,9 +85,22 @@ struct homefs_adoption {
 /* A lock that lasts until the job's present mappings of this file are gone. */
 struct homefs_mapped_lock {
 	struct homefs_adoption adoption;
-	/* With `is_queued`, the job's frozen copy at home holds the lock until it is killed. */
-	uint32_t type, is_queued;
+	uint32_t type, padding;
 	uint64_t start, end;
+};
+
+/* A task's flock(2) on a directory, without LOCK_NB. The call never waits. The task has this PID on its host. */
+struct homefs_directory_lock {
+	uint32_t task, operation;
+};
+
+enum { MAX_MET_PIDS = 62 };
+
+/* A job gets a stand-in for each of the PIDs that is alive at home. See docs/internals/pids.md. */
+struct homefs_meeting {
+	/* Root names a task of the job by its PID on the host. Home then gets stand-ins for the job's processes too. */
+	uint32_t task;
+	uint32_t count, pids[MAX_MET_PIDS];
 };
 
 #define HOMEFS_JOB _IOWR('p', 0xf0, struct homefs_job)
@@ -99,12 +110,15 @@ struct homefs_mapped_lock {
 /* Each open file of the job counts as a mapping, unless this caller has made one of these calls through it. */
 #define HOMEFS_LOCK_MAPPED _IOWR('p', 0xf3, struct homefs_mapped_lock)
 #define HOMEFS_INTRODUCE _IOWR('p', 0xf4, struct homefs_introduction)
+#define HOMEFS_LOCK_DIRECTORY _IOWR('p', 0xf5, struct homefs_directory_lock)
+#define HOMEFS_MEET _IOWR('p', 0xf6, struct homefs_meeting)
 
 static inline int is_homefs_call(uint32_t command)
 {
 	return command == (uint32_t)HOMEFS_JOB || command == (uint32_t)HOMEFS_LIST_LOCK ||
 	       command == (uint32_t)HOMEFS_ADOPT || command == (uint32_t)HOMEFS_LOCK_MAPPED ||
-	       command == (uint32_t)HOMEFS_INTRODUCE;
+	       command == (uint32_t)HOMEFS_INTRODUCE || command == (uint32_t)HOMEFS_LOCK_DIRECTORY ||
+	       command == (uint32_t)HOMEFS_MEET;
 }
 
 /* FUSE does not tell OFD locks from POSIX locks. An F_OFD_GETLK of this byte shows the server the open file's id. */

@@ -93,3 +93,12 @@ int copy_file(const char *from, const char *to, mode_t mode)
 	errno = error;
 	return copied ? 0 : -1;
 }
+
+char *read_text(const char *path, char *text, size_t capacity)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	ssize_t length = read_some(fd, text, capacity - 1);
+	close(fd);
+	text[length < 0 ? 0 : length] = 0;
+	return text;
+}

@@ -23,6 +23,9 @@ void put_u64le(unsigned char *bytes, uint64_t value);
  */
 char *read_whole(int fd, size_t max, size_t *length);
 
+/* Reads the start of a file of /proc into `text` and returns that. It is empty on failure. */
+char *read_text(const char *path, char *text, size_t capacity);
+
 /* Copies a file to a new file with the given mode. Returns -1 with errno (EEXIST if the target exists). */
 int copy_file(const char *from, const char *to, mode_t mode);
 

@@ -5,8 +5,8 @@
 #define RUN_SOCKET RUN_DIR "/run.sock"
 #define RELAY_SOCKET RUN_DIR "/relay.sock"
 /* The same services for the processes of jobs. A socket cannot be reached through homefs, so no host can use these. */
-#define INNER_RUN_SOCKET SPOOL_DIR "/run.sock"
-#define INNER_RELAY_SOCKET SPOOL_DIR "/relay.sock"
+#define INNER_RUN_SOCKET INNER_DIR "/run.sock"
+#define INNER_RELAY_SOCKET INNER_DIR "/relay.sock"
 
 /* Returns the connected socket, or -1 with errno. */
 int unix_connect(const char *path, int flags);

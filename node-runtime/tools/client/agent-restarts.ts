@@ -59,8 +59,8 @@ function showNotice(): void {
 }
 
 async function isAgentComing(): Promise<boolean> {
-  // A job on homefs sees the socket of its home, but cannot connect to it.
-  if (isInsideJob()) return existsSync(PATHS.innerSocket) && statfsSync(PATHS.spool).type !== FUSE_MAGIC;
+  // A job on homefs may see the socket of its home, but cannot connect to it.
+  if (isInsideJob()) return existsSync(PATHS.innerSocket) && statfsSync(PATHS.inner).type !== FUSE_MAGIC;
   if (existsSync(PATHS.nodeConfig)) return true;
   return await (await import('../head/head-service.ts')).headService().isComing();
 }

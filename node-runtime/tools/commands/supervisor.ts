@@ -9,7 +9,8 @@ import { SweepProcesses } from './sweeps/sweep-processes.ts';
 import { updateList } from './slurm/supervise/listed-files.ts';
 import path from 'node:path';
 import os from 'node:os';
-import { ADVICE_FILE, storeAdvice } from './batch/stored-advice.ts';
+import { ADVICE_FILE } from '../client/store/sweep-rows.ts';
+import { storeAdvice } from './batch/stored-advice.ts';
 import { watchTraffic } from './batch/traffic-summary.ts';
 
 const POLL_INTERVAL_MS = 200;

@@ -13,7 +13,7 @@ import { pollUntil } from '../../common/base/poll-until.ts';
 import { readText } from '../../system/linux/files/read-text.ts';
 
 const UNITS = '/etc/systemd/system';
-const WANTS = '/etc/systemd/system/multi-user.target.wants';
+const WANTS = ['multi-user', 'sleep'].map((target) => `/etc/systemd/system/${target}.target.wants`);
 const SEARCH_PATH = `${HEAD_TREE}/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin`;
 /**
  * V8's compilers save CPU time on each job, and cost about 35 MB. A PC with less memory than this does without them.
@@ -124,7 +124,31 @@ OOMScoreAdjust=-1000
 Slice=plumpos.slice
 `;
 
-const UNIT_FILES = { 'plumpos.slice': SLICE, 'plumpos-relay.service': RELAY_UNIT, 'plumpos.service': AGENT_UNIT };
+/** Linux cannot suspend a task that waits for homefs once it has frozen the client, so the jobs are frozen first. */
+const SLEEP_UNIT = `[Unit]
+Description=PlumpOS: jobs pause while this machine sleeps
+Before=sleep.target
+StopWhenUnneeded=yes
+ConditionPathExists=${PATHS.jobCgroups}
+
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+WorkingDirectory=${PATHS.jobCgroups}
+ExecStart=-/usr/bin/timeout 10 sh -c 'echo 1 >cgroup.freeze; until grep -qx "frozen 1" cgroup.events; do sleep 0.1; done'
+ExecStopPost=/bin/sh -c 'echo 0 >cgroup.freeze'
+
+[Install]
+WantedBy=sleep.target
+`;
+
+const SLEEP = 'plumpos-sleep.service';
+const UNIT_FILES = {
+  'plumpos.slice': SLICE,
+  'plumpos-relay.service': RELAY_UNIT,
+  'plumpos.service': AGENT_UNIT,
+  [SLEEP]: SLEEP_UNIT,
+};
 
 const systemctl = (...args: string[]) => runCommand('systemctl', args, { timeoutMs: LEAVE_TIMES.asked });
 const unit = (name: string) => path.join(UNITS, name);
@@ -132,12 +156,13 @@ const unit = (name: string) => path.join(UNITS, name);
 const SYSTEMD: HeadService = {
   kind: 'systemd',
   async install({ keepsEdits }, say) {
-    const created = existsSync(WANTS) ? [] : [WANTS];
+    const created = WANTS.filter((directory) => !existsSync(directory));
     for (const [name, text] of Object.entries(UNIT_FILES)) {
       if (!keepsEdits || !isEdited(unit(name))) writeUnit(unit(name), text);
       else if (!isMasked(unit(name))) say(`keeping ${unit(name)}, which has been edited`);
     }
     await systemctl('daemon-reload');
+    if (!isMasked(unit(SLEEP))) await systemctl('enable', '--quiet', SLEEP);
     return created;
   },
   async state() {
@@ -176,6 +201,7 @@ const SYSTEMD: HeadService = {
     // Each unit is handled separately, so that a removal that failed halfway can be repeated.
     if (names.includes('plumpos.service'))
       await systemctl('disable', '--quiet', ...(keepsRunning ? [] : ['--now']), 'plumpos.service');
+    if (names.includes(SLEEP)) await systemctl('disable', '--quiet', SLEEP);
     if (!keepsRunning) for (const name of names) await systemctl('stop', name);
     for (const file of Object.keys(UNIT_FILES).map(unit))
       if (!keepsMasks || !isMasked(file)) rmSync(file, { force: true });

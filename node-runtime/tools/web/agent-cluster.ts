@@ -20,7 +20,7 @@ export function agentCluster(io: Pick<Io, 'env' | 'cwd' | 'signal'>, uid: number
     now: () => Date.now(),
     niceOf,
     sweeps: new StoreSweeps(() => agent.jobs.list()),
-    runs: new LocalRuns(path.join(state, 'plumpos/output'), io),
+    runs: new LocalRuns(path.join(state, 'plumpos/output'), io, agent.jobs),
   };
 }
 

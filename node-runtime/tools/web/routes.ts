@@ -49,7 +49,7 @@ const decodeSignal = object({ pid, signal: choice('SIGSTOP', 'SIGCONT', 'SIGTERM
 const decodeNice = object({ pid, nice: integer(-20, 19) });
 const decodeLock = object({ pid, locked: boolean });
 const decodeSweep = object({ number: integer(1) });
-const decodeThrottle = object({ number: integer(1), jobs: text({ max: 16 }) });
+const decodeThrottle = object({ number: integer(1), jobs: text({ max: 65_536 }) });
 const decodeKill = object({ number: integer(1), job: integer(1) });
 const decodeMark = object({ text: text() });
 
@@ -65,6 +65,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>(
         options: runOptions,
       }),
     },
+    'GET /api/sweeps': { run: ({ cluster }) => cluster.sweeps.list() },
     'GET /api/sweeps/panel': { run: sweepPanel },
     'GET /api/sweeps/output': {
       needs: 'change',
@@ -136,10 +137,9 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>(
 
 function sweepAction(decode: (body: unknown) => SweepAction & { readonly number: number }): Route {
   return {
-    async run({ cluster, snapshots, body }) {
+    async run({ cluster, body }) {
       const request = decode(body);
-      await cluster.sweeps.act(request.number, request);
-      snapshots.noteSweepChange();
+      return { said: await cluster.sweeps.act(request.number, request) };
     },
   };
 }

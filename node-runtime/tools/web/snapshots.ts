@@ -5,7 +5,6 @@ import type { ClusterEvent } from '../../common/model/event.ts';
 import type { HistorySample } from '../../common/model/history.ts';
 import type { JobView } from '../../common/model/job/job.ts';
 import type { ControlResult, MemberSettings } from '../../common/model/member/member-control.ts';
-import type { SweepView } from '../../common/model/job/submission.ts';
 import { efficiencyOf } from './efficiency.ts';
 import { jobRow, logEntries, memberRow } from './snapshot-rows.ts';
 import type { WebCluster } from './web-cluster.ts';
@@ -14,8 +13,6 @@ import { type LogEntry, MAX_MEMBERS_WITH_TRENDS, type Refusals, type Snapshot } 
 const MAX_LOG_ENTRIES = 50;
 const MAX_QUEUED_ROWS = 2000;
 const QUEUE_INTERVAL_MS = 5000;
-const SWEEPS_INTERVAL_MS = 1500;
-const MAX_ENDED_SWEEPS = 5;
 const TREND_MS = 300_000;
 const TREND_INTERVAL_MS = 5000;
 /** A head runs nft to check its firewall for every status. */
@@ -36,7 +33,6 @@ export class Snapshots {
   #samples: readonly HistorySample[] = [];
   #trends = new Map<string, number[]>();
   #lastEvent: ClusterEvent | undefined;
-  #sweeps: readonly SweepView[] = [];
   #log: readonly LogEntry[] = [];
 
   constructor(cluster: WebCluster, refusals: Refusals) {
@@ -75,7 +71,7 @@ export class Snapshots {
       othersQueued: this.#othersQueued,
       log: this.#log,
       runs: cluster.runs.list(),
-      sweeps: this.#sweeps,
+      outputDirectory: cluster.runs.outputDirectory,
     };
   }
 
@@ -84,11 +80,6 @@ export class Snapshots {
     this.#changes++;
     this.#noteSettings(results);
     this.#refreshed.delete('settings');
-  }
-
-  /** The next snapshots read the sweeps again. */
-  noteSweepChange(): void {
-    this.#refreshed.delete('sweeps');
   }
 
   #noteSettings(results: readonly ControlResult[]): void {
@@ -122,11 +113,6 @@ export class Snapshots {
     this.#refresh('queue', QUEUE_INTERVAL_MS, async () => {
       const { length, jobs } = await cluster.jobs.queue();
       this.#othersQueued = length - jobs.length;
-    });
-    this.#refresh('sweeps', SWEEPS_INTERVAL_MS, async () => {
-      const all = (await cluster.sweeps.list()).toReversed();
-      const older = new Set(all.filter(({ ended }) => ended !== undefined).slice(MAX_ENDED_SWEEPS));
-      this.#sweeps = all.filter((sweep) => !older.has(sweep));
     });
     if (members > MAX_MEMBERS_WITH_TRENDS) this.#trends.clear();
     else this.#refresh('trends', TREND_INTERVAL_MS, () => this.#readTrends());

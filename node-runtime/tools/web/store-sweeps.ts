@@ -5,7 +5,9 @@ import type { SweepView } from '../../common/model/job/submission.ts';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { Store } from '../client/store/store.ts';
-import { recordedJob, runningJobs, sweepDetails } from '../client/store/sweep-details.ts';
+import { shownState } from '../../common/display/sweep-text.ts';
+import { commandMessage } from './command-message.ts';
+import { adviceOf, recordedJob, runningJobs, sweepDetails } from '../client/store/sweep-details.ts';
 import { JobOutputReader, tailsOf } from '../client/store/sweep-job-output.ts';
 import { listSweeps, sweepRow } from '../client/store/sweep-rows.ts';
 import type { Sweeps } from './web-cluster.ts';
@@ -40,11 +42,15 @@ export class StoreSweeps implements Sweeps {
     const grid = Buffer.alloc(Math.min(details.total, MAX_GRID_JOBS), GRID_LETTERS.waiting);
     const mark = (seq: number, state: keyof typeof GRID_LETTERS) => (grid[seq - 1] = GRID_LETTERS[state].charCodeAt(0));
     const sql = 'SELECT state, json_group_array(seq) AS jobs FROM sweepJobs WHERE number = ? GROUP BY state';
-    for (const { job } of runningJobs(store, number, listed)) mark(job, 'running');
-    for (const { job, slow } of details.jobs) if (slow === true) mark(job, 'slow');
+    for (const job of [...runningJobs(store, number, listed), ...details.jobs]) mark(job.job, shownState(job));
     for (const { state, jobs } of store.all<{ state: keyof typeof GRID_LETTERS; jobs: string }>(sql, number))
       for (const seq of JSON.parse(jobs) as number[]) mark(seq, state);
-    return { ...details, grid: grid.toString('latin1'), timeline: timelineOf(store, number) };
+    return {
+      ...details,
+      grid: grid.toString('latin1'),
+      timeline: timelineOf(store, number),
+      advice: adviceOf(store, number),
+    };
   }
 
   async output(number: number, seq: number): Promise<SweepJobOutput> {
@@ -53,17 +59,17 @@ export class StoreSweeps implements Sweeps {
     using reader = new JobOutputReader(store, number, seq);
     const [stdout, stderr] = tailsOf(reader.next(), MAX_OUTPUT_BYTES) as [Output, Output];
     const facts = recordedJob(store, number, seq) ?? runningJobs(store, number, listed).find(({ job }) => job === seq);
-    return { facts, stdout, stderr };
+    return { facts, stdout, stderr, notice: facts && reader.notice };
   }
 
-  async act(number: number, request: SweepAction): Promise<void> {
+  async act(number: number, request: SweepAction): Promise<string> {
     const options = 'jobs' in request ? [`--jobs=${request.jobs}`] : 'job' in request ? [`--job=${request.job}`] : [];
-    await promisify(execFile)('plumpos', ['sweeps', request.action, `${number}`, ...options]).catch(
-      (cause: unknown) => {
-        const [, problem = messageOf(cause)] = /^plumpos: (.*)/m.exec(messageOf(cause)) ?? [];
-        throw new PlumpError('PLUMP_REFUSED', problem, { cause });
+    const { stderr } = await promisify(execFile)('plumpos', ['sweeps', request.action, `${number}`, ...options]).catch(
+      (cause: Error & { readonly stderr?: string }) => {
+        throw new PlumpError('PLUMP_REFUSED', commandMessage(cause.stderr || messageOf(cause)), { cause });
       },
     );
+    return commandMessage(stderr);
   }
 }
 

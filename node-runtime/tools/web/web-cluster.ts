@@ -23,6 +23,8 @@ export interface StartRequest {
 export interface Runs {
   /** The default working directory. */
   readonly directory: string;
+  readonly outputDirectory: string;
+  /** @throws PlumpError if `plumpos run` refuses the job */
   start(request: StartRequest): Promise<RunRow>;
   list(): readonly RunRow[];
   /** @throws PlumpError PLUMP_REFUSED if this server did not start that job */
@@ -35,7 +37,8 @@ export interface Sweeps {
   list(): Promise<readonly SweepView[]>;
   panel(number: number): Promise<SweepPanel>;
   output(number: number, job: number): Promise<SweepJobOutput>;
-  act(number: number, action: SweepAction): Promise<void>;
+  /** Returns what the command has said about the outcome, or '' if that is the expected one. */
+  act(number: number, action: SweepAction): Promise<string>;
 }
 
 export interface WebCluster {

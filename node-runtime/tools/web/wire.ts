@@ -4,7 +4,7 @@ import type { HistoryEnd, HistoryMark, HistoryMove, Period } from '../../common/
 import type { JobState, JobView } from '../../common/model/job/job.ts';
 import type { MemberSettings } from '../../common/model/member/member-control.ts';
 import type { MemberState } from '../../common/model/member/member.ts';
-import type { SweepDetails, SweepJob, SweepView } from '../../common/model/job/submission.ts';
+import type { SweepDetails, SweepJob } from '../../common/model/job/submission.ts';
 
 /** In a larger cluster the overview has no room for charts, so the members' trends are not sent. */
 export const MAX_MEMBERS_WITH_TRENDS = 40;
@@ -115,8 +115,8 @@ export interface Snapshot {
   /** Newest first. */
   readonly log: readonly LogEntry[];
   readonly runs: readonly RunRow[];
-  /** The user's unfinished sweeps and her latest ended ones, newest first. */
-  readonly sweeps: readonly SweepView[];
+  /** Where their output stays. */
+  readonly outputDirectory: string;
 }
 
 /** What the page asks about one job. */
@@ -153,6 +153,8 @@ export const GRID_LETTERS = {
   done: 'd',
   running: 'r',
   slow: 's',
+  stopped: 't',
+  lost: 'l',
   failed: 'f',
   interrupted: 'i',
 } as const;
@@ -161,15 +163,19 @@ export const GRID_LETTERS = {
 export interface SweepPanel extends SweepDetails {
   /** One letter for each job, from the first on. */
   readonly grid: string;
+  /** Lines that say where it loses time. */
+  readonly advice?: string;
   /** How many jobs had ended, and how many of them had failed, at each time. */
   readonly timeline: readonly (readonly [time: number, done: number, failed: number])[];
 }
 
-/** One job of a sweep. `facts` is missing if it has not started. */
+/** One job of a sweep. `facts` is missing while it neither runs nor has a result. */
 export interface SweepJobOutput {
   readonly facts: Omit<SweepJob, 'lastLines'> | undefined;
   readonly stdout: Output;
   readonly stderr: Output;
+  /** What `plumpos sweeps output` adds to it. */
+  readonly notice?: string | undefined;
 }
 
 export type SweepAction =

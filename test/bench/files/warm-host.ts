@@ -11,13 +11,14 @@ const IMPORT = `env PYTHONPATH=$PWD/site LD_LIBRARY_PATH=$PWD/site:${LIBRARIES} 
 import time; start = time.perf_counter(); import numpy; assert "/site/" in numpy.__file__; print(time.perf_counter() - start)'`;
 const COMPILE = 'gcc -O2 -c unit.c';
 const UNPACKED_FILES = 2000;
+const LISTED_FILES = 20_000;
 
 export interface WarmHostOptions {
   readonly runs: number;
   readonly idleSeconds: number;
 }
 
-/** Prints the rows for NumPy, a compile and an archive. The peer of a byte count is the same job on a cold host. */
+/** Prints the rows for NumPy, a compile, an archive and a listing. The peer of a byte count is the same job on a cold host. */
 export async function measureWarmHost(
   heads: HeadsLab,
   host: Head,
@@ -64,7 +65,13 @@ export async function measureWarmHost(
     unit: 'requests',
     goal: '≤ 2.25',
   };
-  printPairs(unpacking, [[await requestsToUnpack(), UNPACKED_FILES]]);
+  const archive = `mkdir in out; for i in {1..${UNPACKED_FILES}}; do mkdir -p in/$((i % 40)); seq 500 >in/$((i % 40))/$i; done
+    tar -cf archive in`;
+  printPairs(unpacking, [[await requestsOf(archive, 'tar -C host/out -xf home/archive'), UNPACKED_FILES]]);
+
+  const listing = { what: `ls -l of ${LISTED_FILES} files, against their number`, unit: 'requests', goal: '≤ 0.1' };
+  const files = `seq -f file%g ${LISTED_FILES} | xargs touch`;
+  printPairs(listing, [[await requestsOf(files, 'ls -l host >/dev/null'), LISTED_FILES]]);
 }
 
 /** Counts all that the host's overlay has received. */
@@ -77,13 +84,12 @@ async function bytesFromHome({ lab }: HeadsLab, host: Head): Promise<number> {
 }
 
 /** Only the link of the tests can count requests, so this needs no lab. */
-async function requestsToUnpack(): Promise<number> {
+async function requestsOf(setUpAtHome: string, command: string): Promise<number> {
   await using rig = await HomefsRig.open();
   const { link } = await rig.addHost({ host: 'home' });
-  await rig.sh(`cd home; mkdir in out; for i in {1..${UNPACKED_FILES}}; do mkdir -p in/$((i % 40)); seq 500 >in/$((i % 40))/$i; done
-    tar -cf archive in`);
+  await rig.sh(`cd home; ${setUpAtHome}`);
   link.requests = [];
-  const output = await rig.sh('tar -C host/out -xf home/archive');
+  const output = await rig.sh(command);
   if (output !== '') throw new Error(output);
   return link.requests.length;
 }

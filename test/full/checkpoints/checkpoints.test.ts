@@ -48,10 +48,6 @@ test.serial('a job that appends to an output and renames it resumes three times 
   for (const progress of ['rename', 'write', 'rename']) {
     await frames(progress);
     await frames('kill');
-    if (progress === 'rename') {
-      t.regex((await lab.as('head', 'alice', `plumpos resume ${id}`)).stderr, /may append to \S+f1.part again/);
-      await alice('rm frames/out/f1.part');
-    }
     await frames(`resume ${id}`);
   }
   t.is(await frames('finish'), RIGHT_FRAMES);
@@ -62,12 +58,15 @@ test.serial('the list and a resume name a renamed output for as long as it is ed
   const { id } = await save();
   await frames('rename');
   await frames('kill');
-  await alice('printf A 1<>frames/out/f0');
+  await alice('cp -p frames/out/f0 f0.saved; printf A 1<>frames/out/f0');
   const before = await frames('files');
-  t.regex(await alice('plumpos checkpoint --list'), new RegExp(`${id}: cannot be resumed: .*/f0, which was edited`));
-  t.regex(await alice(`plumpos resume ${id} 2>&1; echo $?`), /f0, which was edited.*\n125$/s);
+  t.regex(
+    await alice('plumpos checkpoint --list'),
+    new RegExp(`${id}: cannot be resumed: .* has also changed .*/f0 since`),
+  );
+  t.regex(await alice(`plumpos resume ${id} 2>&1; echo $?`), /has also changed \S+\/f0 since.*\n125$/s);
   t.is(await frames('files'), before);
-  await alice('printf a 1<>frames/out/f0');
+  await alice('cp -p f0.saved frames/out/f0');
   t.notRegex(await alice('plumpos checkpoint --list'), new RegExp(`${id}:`));
   await frames(`resume ${id}`);
   t.is(await frames('finish'), RIGHT_FRAMES);

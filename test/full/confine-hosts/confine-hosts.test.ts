@@ -1,4 +1,4 @@
-// A host with root tries to reach a confined user's other files.
+// A host with root tries to reach a user's credentials, and a confined user's other files.
 import { testConfinedHost, testConfinedHostLater } from '../../helpers/jobs/confined-host.ts';
 import { labForJobs, testNothingLeftBehind } from '../../helpers/lab/lab-fixtures.ts';
 

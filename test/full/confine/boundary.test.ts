@@ -127,7 +127,9 @@ test.serial('redirections work outside of the list, and loopback ports only with
   t.teardown(() => sh(`kill ${server}`));
   const get = `python3 -c 'import urllib.request as u; print(u.urlopen("http://127.0.0.1:8123/key").read())'`;
   await sh.until(get, "b'secret\\n'");
-  t.like(await sh.try(`plumpos run --on n1 ${get}`), { status: 1, stdout: '' });
+  const { status, stdout, stderr } = await sh.try(`plumpos run --on n1 ${get}`);
+  t.deepEqual({ status, stdout }, { status: 1, stdout: '' });
+  t.regex(stderr, /add --forward 8123/);
   t.regex(await sh(`plumpos run --on n1 --forward 8123 ${get}`), /secret/);
 });
 

@@ -51,18 +51,18 @@ test.serial('--off is refused while work waits, and a link that is made meanwhil
   const id = await sh("sbatch --parsable --hold -o late --wrap 'echo host'");
   t.regex(
     (await sh.try('plumpos confine --off')).stderr,
-    new RegExp(`would get all of your files.*scancel ${id}`, 's'),
+    new RegExp(`would no longer be confined.*scancel ${id}`, 's'),
   );
   await sh(`ln -s own/key late; scontrol release ${id}`);
   await sh.until(`sacct -nXP -o state -j ${id}`, 'FAILED');
   for (const start of ['plumpos batch --detach', 'plumpos batch']) {
     const { stderr } = await sh.try(`${start} 'touch runs{}; ${until('[ -e go ]')}' ::: 1 >/dev/null &
       ${until('[ -e runs1 ]')}; plumpos confine --off; touch go; wait; plumpos sweeps wait; rm runs1 go`);
-    t.regex(stderr, /would get all of your files/);
+    t.regex(stderr, /would no longer be confined/);
   }
   const idle = await sh.try(`{ echo 1; ${until('[ -e go ]')}; } | plumpos batch 'touch runs{}' &
     ${until('[ -e runs1 ] && [ "$(plumpos ps --json)" = "[]" ]')}; plumpos confine --off; touch go; wait`);
-  t.regex(idle.stderr, /a running batch would get all of your files/);
+  t.regex(idle.stderr, /a running batch would no longer be confined/);
   t.like(JSON.parse(await sh('plumpos confine --json')), { confined: true });
   t.is(await sh('cat ../private/key'), 'secret');
 });

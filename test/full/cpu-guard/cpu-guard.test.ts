@@ -78,6 +78,15 @@ test.serial('each kind of build counts bits as at home, wherever its file is and
   t.deepEqual(lines, ['8', 'same', 'same']);
 });
 
+test.serial('a container comes home to count bits, keeps its batch away, and fails if it is locked', async (t) => {
+  const lines =
+    await run(`./counts-static 9 >plain; plumpos run --on n1 unshare -Urm ./counts-static 9 | cmp - plain && echo same
+    plumpos batch -j 1 --only n1,head 'unshare -Urm ./counts-static 9 | cmp - plain #' ::: 1 2 3 </dev/null && echo same
+    plumpos run --nomig --on n1 unshare -Urm true 2>&1; echo $?`);
+  t.regex(lines[2] ?? '', /it starts a container, .* and the job cannot come home .* --not n1$/);
+  t.deepEqual(lines.toSpliced(2, 1), ['same', 'same', '132']);
+});
+
 test.serial('a static build for a newer CPU comes home after it has started, and gives its result', async (t) => {
   const lines =
     await run(`./counts-haswell 50 >plain; plumpos run --on n1 ./counts-haswell 50 | cmp - plain && echo same

@@ -133,6 +133,27 @@ test.serial('an ordinary process is captured, and comes home again', async (t) =
   t.is(stdout, 'end\nstatus 7\n', stderr);
 });
 
+test.serial(
+  'a program whose AppArmor profile forbids nothing moves, and a confined one says why it stays',
+  async (t) => {
+    t.timeout(600_000);
+    const profiles = `profile free /usr/local/bin/free flags=(unconfined) { }
+    profile bound /usr/local/bin/bound flags=(attach_disconnected) { file, signal, unix, network, ptrace, }`;
+    await asRoot(`for name in free bound; do cp /usr/bin/perl /usr/local/bin/$name; done
+    echo '${profiles}' | apparmor_parser --add`);
+    const program = `-e '$| = 1; open F, "/proc/self/attr/current"; print <F>; close F; sleep 1 until -e "go"; print "end"'`;
+    const move = (command: string) =>
+      typed(`rm -f go; : >out; ${command} ${program} >out 2>err </dev/null & until [ -s out ]; do sleep 0.2; done
+      plumpos migrate $! ${node}; touch go; wait $!; echo $?; cat out err`);
+    for (const launcher of ['plumpos run --home --iojob', ''])
+      t.regex(await move(`${launcher} /usr/local/bin/free`), /^\d+ moved from head .*\n0\nfree \(unconfined\)\nend$/);
+    t.regex(
+      await move('plumpos run --home --iojob /usr/local/bin/bound'),
+      /confined by a security module \(bound \(enforce\)\)[^]*\n0\nbound \(enforce\)\nend$/,
+    );
+  },
+);
+
 test.serial("a job continues after a change of the head's address, which stops serve", async (t) => {
   t.timeout(600_000);
   // The suspend of the next test lasts longer than this.
@@ -149,19 +170,27 @@ test.serial("a job continues after a change of the head's address, which stops s
   t.regex(held, /^PlumpOS .*handle-lid-switch +jobs run +block$/);
 });
 
-test.serial('the job continues after a suspend beyond lost-ttl, and its output is whole', async (t) => {
-  t.timeout(600_000);
-  // The virtual PC's alarm does not wake it. With pm_test, Linux suspends processes and devices, waits, and resumes.
-  await asRoot(`echo s2idle >/sys/power/mem_sleep; echo devices >/sys/power/pm_test
+test.serial(
+  'jobs on a node and at home continue after a suspend beyond lost-ttl, and their output is whole',
+  async (t) => {
+    t.timeout(600_000);
+    const busy = 'until [ -e stop ]; do echo x >busy; read x <busy; done; echo ended';
+    await typed(
+      `setsid plumpos run --home sh -c '${busy}' >at-home 2>&1 </dev/null & until [ -e busy ]; do sleep 0.2; done`,
+    );
+    // The virtual PC's alarm does not wake it. With pm_test, Linux suspends processes and devices, waits, and resumes.
+    await asRoot(`echo s2idle >/sys/power/mem_sleep; echo devices >/sys/power/pm_test
     echo 30 >/sys/module/suspend/parameters/pm_test_delay; systemctl start --no-block suspend.target`);
-  await lab.until(
-    () => lab.states('n1'),
-    (states) => states.includes('head dead'),
-  );
-  await lab.settle('n1', ['head alive', `${node} alive`]);
-  t.is(await asRoot('cat /sys/power/suspend_stats/success'), '1');
-  await jobContinues();
-  const rest = () => typed("touch stop; awk '$0 != NR' out");
-  t.is(await lab.poll(rest, (text) => text.includes('status')), 'end\nstatus 7\n', await typed('cat err'));
-  t.regex(await typed('plumpos status; echo $?'), /\n0\n$/);
-});
+    await lab.until(
+      () => lab.states('n1'),
+      (states) => states.includes('head dead'),
+    );
+    await lab.settle('n1', ['head alive', `${node} alive`]);
+    t.is(await asRoot('cat /sys/power/suspend_stats/success'), '1');
+    await jobContinues();
+    const rest = () => typed("touch stop; awk '$0 != NR' out");
+    t.is(await lab.poll(rest, (text) => text.includes('status')), 'end\nstatus 7\n', await typed('cat err'));
+    t.is(await lab.poll(() => typed('cat at-home'), Boolean), 'ended\n');
+    t.regex(await typed('plumpos status; echo $?'), /\n0\n$/);
+  },
+);

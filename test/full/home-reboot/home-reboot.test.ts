@@ -44,7 +44,7 @@ test.serial('a job outlives a reboot of its home, and goes on in its output file
   await alice(`cp steps kept; : >kept/result; plumpos run --home --detach sh -c '${program}' 2>&1 | cat >pid`);
   await alice("timeout 100 sh -c 'until [ $(wc -l <kept/result) = 150 ]; do sleep 1; done'");
   const { id } = await save();
-  await powerCycleHead('var/lib/plumpos/checkpoints', 'root/kept');
+  await powerCycleHead('var/lib/plumpos/checkpoints', 'var/lib/plumpos/undo', 'root/kept');
   await mountKept();
   await alice(`touch open; timeout 200 plumpos resume ${id} </dev/null`);
   t.is(await alice('seq 300 | kept/steps 8 | cmp - kept/result && echo same'), 'same');

@@ -52,11 +52,11 @@ for (const name of ['head', 'n1'])
     async (t) => {
       const litter = 'touch /dev/shm/left; ipcmk -M 4096 >/dev/null; (sleep 0.3 &)';
       const address = await leaveLane(name, litter);
-      const look = `hostname -I; ls /dev/shm /dev/.plumpos; ipcs -m | grep -c alice; echo /proc/[0-9]* | wc -w; echo $$`;
+      const look = `hostname -I; ls /dev/shm /dev/.plumpos; ipcs -m | grep -c alice; set -- /proc/[0-9]*; echo $#; echo $$`;
       const seen = await alice(`plumpos run --on ${name} sh -c '${look}' >seen & wait $!; xargs <seen; echo $!`);
       const [found, pid] = seen.split('\n');
-      t.is(found, `${address} /dev/.plumpos: init shim /dev/shm: 0 ${found?.split(' ').at(-2)} ${pid}`);
-      t.true(Number(found?.split(' ').at(-2)) <= 4, 'only PID 1, the shell and its pipeline');
+      // The three processes are PID 1, the shell and the stand-in for its parent.
+      t.is(found, `${address} /dev/.plumpos: init shim /dev/shm: 0 3 ${pid}`);
     },
   );
 

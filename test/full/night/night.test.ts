@@ -4,6 +4,7 @@ import type { SweepView } from '#runtime/common/model/job/submission.ts';
 import { type Fuzz, startFuzz } from '../../helpers/common/fuzz.ts';
 import { upForJobs } from '../../helpers/lab/jobs-room.ts';
 import { LabUnderTest } from '../../helpers/lab/lab.ts';
+import { HAS_REUSED } from '../../helpers/lab/reused-jobs.ts';
 import { scriptFile, userShell } from '../../helpers/lab/user-shell.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4'];
@@ -106,6 +107,7 @@ for (const isBroken of [false, true])
       );
       t.is(await sh('find disk/out -type f | wc -l'), `${3 * JOBS}`);
       t.is(await sh(`tail -n +2 ${sweep.joblog} | cut -f 1 | sort -n`), numbers.join('\n'));
+      t.is(await sh(HAS_REUSED), 'yes');
       t.regex(stderr, /job \d+ was lost on n\d, and runs again/);
       t.deepEqual(stderr.match(/(?<=job after job fails on )\w+/g), isBroken ? [BROKEN] : null);
     },

@@ -10,6 +10,7 @@ cat >/usr/bin/systemctl <<'END'
 unit=/etc/systemd/system/plumpos.service
 case "$1" in start | stop) echo "$1" >>/tmp/calls ;; esac
 case "$*" in
+  *plumpos-sleep*) ;;
   *UnitFileState*) if [ -L $unit ]; then echo masked; elif [ -e /tmp/enabled ]; then echo enabled; else echo disabled; fi ;;
   *ActiveState*) cat /tmp/active 2>/dev/null || echo inactive ;;
   *Result*) cat /tmp/result ;;

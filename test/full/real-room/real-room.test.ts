@@ -15,7 +15,7 @@ print $back ? "wrong\\n" : "right\\n"`;
 test.before(async () => {
   const cpus = ['--cpu', 'head=Nehalem,-hypervisor', '--cpu', 'n1=phenom,-hypervisor'];
   const network = ['--network', '192.168.1.0/24', '--nic-model', 'e1000e'];
-  await lab.up('1', '--head', '--head-suite', 'bookworm', '--memory', 'n1=448', ...cpus, ...network);
+  await lab.up('1', '--head', '--head-suite', 'bookworm', '--memory', 'n1=448', '--medium', 'usb', ...cpus, ...network);
   await lab.on('head', 'plumpos', 'ctl', 'stay');
   await equallyFast(lab, ['head', 'n1']);
   await lab.settle('head', ['head alive', 'n1 alive']);
@@ -34,6 +34,13 @@ test.serial('the members differ in kernel and CPU, and are on a home network', a
   t.deepEqual([head.addresses, node.addresses], [['192.168.1.201'], ['192.168.1.1']]);
   t.not(head.kernel, node.kernel);
   t.regex(await lab.on('n1', 'cat', '/proc/cpuinfo'), /^(?![^]*hypervisor)[^]*3dnow/);
+});
+
+test.serial("the node's empty DVD drive and card reader cause no error on its screen", async (t) => {
+  const log = await lab.on('n1', 'dmesg', '-r');
+  t.regex(log, /sr0/);
+  t.is(log.match(/Attached SCSI removable disk/g)?.length, 2);
+  t.notRegex(log, /^<[0-3]>.*(sr0|sd[a-z]|blockdev)/m);
 });
 
 for (const [kind, launcher] of Object.entries({ job: 'plumpos run --home --iojob', 'captured process': '' }))

@@ -34,10 +34,9 @@ for (const [where, start] of Object.entries(STARTS))
       t.is(await whileWaiting(start, `mapped_lock ${kind} ${LOCKED}`, steps), 'held\nheld\nchecked');
     });
 
-test.serial('a job stays at home while another process waits for the lock of its mapping', async (t) => {
-  const steps = `flock ${LOCKED} true & until grep -q -- "-> .* $! " /proc/locks; do sleep 0.05; done; plumpos ps --why; move n1`;
-  const output = await whileWaiting(STARTS['at home'], `mapped_lock bsd ${LOCKED}`, steps);
-  t.regex(output, /(cantmove: another process waits for its lock on \/tmp\/locked.*){2}checked$/s);
+test.serial('a job leaves home while another process waits for the lock of its mapping', async (t) => {
+  const steps = `flock ${LOCKED} echo free & until grep -q -- "-> .* $! " /proc/locks; do sleep 0.05; done; move n1; echo moved`;
+  t.is(await whileWaiting(STARTS['at home'], `mapped_lock bsd ${LOCKED}`, steps), 'moved\nfree\nchecked');
 });
 
 test.serial('a job stays where it is if a mapping holds a lock on its shared memory', async (t) => {
@@ -84,12 +83,15 @@ test.serial('a job does not resume without a locked file that may be its result'
   );
 });
 
-for (const [where, file] of Object.entries({ 'on a node': '/etc/passwd', 'at home': '/tmp/program' }))
-  test.serial(`a job ${where} is not stopped at a checkpoint if a mapping holds its lock on ${file}`, async (t) => {
-    const steps = 'plumpos ps --why; plumpos checkpoint --stop $job';
-    const output = await whileWaiting(`cp /bin/true /tmp/program; ${STARTS[where]}`, `system_lock ${file}`, steps);
-    t.regex(output, new RegExp(`(a mapping may hold a lock on ${file} .*){2}checked$`, 's'));
-  });
+for (const where of ['on a node', 'at home'])
+  test.serial(
+    `a job ${where} is not stopped at a checkpoint if a mapping holds its lock on a system file`,
+    async (t) => {
+      const steps = 'plumpos ps --why; plumpos checkpoint --stop $job';
+      const output = await whileWaiting(STARTS[where], 'system_lock /etc/passwd', steps);
+      t.regex(output, /(a mapping may hold a lock on \/etc\/passwd .*){2}checked$/s);
+    },
+  );
 
 for (const where of ['on a node', 'at home'])
   test.serial(`a job stays ${where} if only one of two mappings of a file holds its lock`, async (t) => {
@@ -99,7 +101,7 @@ for (const where of ['on a node', 'at home'])
 
 test.serial('a job stays at home if a mapping and a descriptor hold equal shared locks', async (t) => {
   const output = await whileWaiting(STARTS['at home'], `two_readers ${LOCKED}`, 'move n2');
-  t.regex(output, /cantmove: a mapping may hold a lock on \/tmp\/locked.*checked$/s);
+  t.regex(output, /holds a lock on a mapped file that it has opened twice.*checked$/s);
 });
 
 test.serial('ps --why does not prolong a lock that a running job releases by closing its file', async (t) => {
@@ -112,8 +114,9 @@ for (const kind of ['bsd', 'ofd'])
     t.is(await whileWaiting(STARTS['on a node'], `late_close ${kind} ${LOCKED}`, 'move n2; move n1'), 'held\nchecked');
   });
 
-test.serial('a mapping from another open does not keep the lock of a descriptor after a move', async (t) => {
-  t.is(await whileWaiting(STARTS['on a node'], `other_mapping descriptor ${LOCKED}`, 'move n2; move n1'), 'checked');
+test.serial('a job stays if its lock could belong to a descriptor or to a mapping from another open', async (t) => {
+  const output = await whileWaiting(STARTS['on a node'], `other_mapping descriptor ${LOCKED}`, 'move n2');
+  t.regex(output, /holds a lock on a mapped file that it has opened twice.*checked$/s);
 });
 
 test.serial('a job moves and is saved with pidfds of its children, and with a file in an epoll set', async (t) => {
@@ -147,19 +150,6 @@ test.serial('a cold host reads the libraries before the pause', async (t) => {
   const bytes = (await received()) - before;
   t.log(bytes);
   t.true(bytes < 8e6, `n2 has received ${bytes} bytes since the restore began, and the libraries have 32 MB`);
-});
-
-test.serial('a job ends with the cause if another process wins its lock during the move', async (t) => {
-  await failAt(lab, 'head', [{ place: 'home.restore', action: 'hold' }]);
-  // The rival queues before the target's server, and the program would end as soon as it runs.
-  const steps = `move n1 2>/dev/null & until [ -e /tmp/dumped ]; do sleep 0.05; done; touch stop
-flock ${LOCKED} sh -c 'until [ -e ended ]; do sleep 0.1; done' &
-until grep -q -- "-> .* $! " /proc/locks; do sleep 0.05; done; touch /tmp/queued; wait $job; echo status $?; touch ended`;
-  const job = whileWaiting(STARTS['at home'], `only_mapped ${LOCKED}`, steps);
-  await lab.until(() => hasFailedAt(lab, 'head', 'home.restore'), Boolean);
-  await lab.on('head', 'sh', '-c', 'touch /tmp/dumped; until [ -e /tmp/queued ]; do sleep 0.05; done');
-  await goOn(lab, 'head');
-  t.regex(await job, /^status 125\n[^\n]*another process holds one of the job's file locks; --nomig[^\n]*$/);
 });
 
 testNothingLeftBehind(lab, ['n1', 'n2']);

@@ -14,6 +14,11 @@ const corrupt = (choice) => `${AWAIT_WORKER}
   address=$(awk '${choice} { print $1; exit }' /proc/$pid/maps)
   while printf x | dd of=/proc/$pid/mem bs=1 seek=$((0x\${address%-*} + 4099)) conv=notrunc 2>/dev/null; do sleep 0.2; done`;
 const pretend = (file, value) => `new=$(mktemp); echo ${value} >$new; mount --bind $new ${file}`;
+const fakeFiles = (directory, files) =>
+  [
+    `mount -t tmpfs fake ${directory} && cd ${directory}`,
+    ...Object.entries(files).map(([file, value]) => `mkdir -p $(dirname ${file}) && echo ${value} >${file}`),
+  ].join(' && ');
 
 test.before(async () => {
   await lab.up('3', '--memory', '400', '--nic-model', 'e1000');
@@ -22,6 +27,9 @@ test.before(async () => {
 test.after.always(() => lab[Symbol.asyncDispose]());
 
 test.serial('sound PCs are ok, and a guest gets the memory that it needs meanwhile', async (t) => {
+  // A Ryzen is designed to work at 95 C, and the drivers of USB adapters report half duplex at any speed.
+  await sh('n3', fakeFiles('/sys/class/hwmon', { 'hwmon0/name': 'k10temp', 'hwmon0/temp1_input': 95_000 }));
+  await sh('n3', pretend('/sys/class/net/eth0/duplex', 'half'));
   const tested = selfTest('--json');
   await sh('n2', AWAIT_WORKER);
   const guest = await lab.as('n1', 'plump', 'plumpos run --on n2 --now dd if=/dev/zero of=/dev/null bs=100M count=1');
@@ -51,20 +59,30 @@ test.serial('wrong RAM and wrong sums are named, with the command that blocks th
   t.regex((await lab.as('n1', 'plump', 'plumpos run --on n3 --now true')).stderr, /n3 takes no guests/);
 });
 
-test.serial('heat, a bad link and a failed move are warnings, and a blocked PC is untested', async (t) => {
-  const link = { speed: 100, duplex: 'half', 'statistics/rx_errors': 900 };
-  for (const [file, value] of Object.entries(link)) await sh('n1', pretend(`/sys/class/net/eth0/${file}`, value));
-  const sensor = 'mkdir hwmon0; echo coretemp >hwmon0/name; echo 93000 >hwmon0/temp1_input';
-  await sh('n1', `mount -t tmpfs fake /sys/class/hwmon && cd /sys/class/hwmon && ${sensor}`);
-  await sh('n2', pretend('/usr/sbin/criu', 'broken'));
-  const { status, stdout } = await selfTest();
-  t.is(status, 3);
-  for (const line of [
-    /^n1 +warning .* 93 C +100 Mbit\/s$/m,
-    /^n1: it reaches 93 C/m,
-    /^n1: eth0 has only 100 Mbit\/s and is half duplex and has had 900 errors/m,
-    /^n2: a job could not move there and back/m,
-    /^n3 +untested/m,
-  ])
-    t.regex(stdout, line);
-});
+test.serial(
+  'heat, corrected errors, a bad link and a failed move are warnings, and a blocked PC is untested',
+  async (t) => {
+    const link = { speed: 100, duplex: 'half', 'statistics/rx_errors': 900 };
+    for (const [file, value] of Object.entries(link)) await sh('n1', pretend(`/sys/class/net/eth0/${file}`, value));
+    const zone = {
+      'z/type': 'acpitz',
+      'z/temp': 93_000,
+      'z/trip_point_0_type': 'critical',
+      'z/trip_point_0_temp': 97_000,
+    };
+    await sh('n1', fakeFiles('/sys/class/thermal', zone));
+    await sh('n1', fakeFiles('/sys/devices/system/edac/mc', { 'mc0/ce_count': 2, 'mc1/ce_count': 3, uevent: '' }));
+    await sh('n2', pretend('/usr/sbin/criu', 'broken'));
+    const { status, stdout } = await selfTest();
+    t.is(status, 3);
+    for (const line of [
+      /^n1 +warning .* 93 C +100 Mbit\/s$/m,
+      /^n1: it reaches 93 C/m,
+      /^n1: ECC has corrected errors in its RAM \(5\)/m,
+      /^n1: eth0 has only 100 Mbit\/s and is half duplex and has had 900 errors/m,
+      /^n2: a job could not move there and back/m,
+      /^n3 +untested/m,
+    ])
+      t.regex(stdout, line);
+  },
+);

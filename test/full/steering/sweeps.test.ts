@@ -76,6 +76,8 @@ test.serial(
       await sh(`plumpos sweeps continue ${number}; plumpos sweeps wait ${number}; tail -n +4 counts | xargs`),
       '1 1 1 1 1 1',
     );
+    // The next test names a node, which the new agent may not have met yet.
+    await lab.settle('head', ['head alive', 'n1 alive', 'n2 alive']);
   },
 );
 
@@ -153,12 +155,12 @@ test.serial('a running job without output gets advice about buffers, and colours
 
 test.serial('a killed job does not run again after a restart, although -k has kept it from the log', async (t) => {
   const job =
-    'echo {} >>tries; [ {} != 3 ] || { sleep 60 >/dev/null 2>&1 & exit; }; until [ -e end ]; do sleep 0.1; done';
+    'echo {} >>tries.log; [ {} != 3 ] || { sleep 60 >/dev/null 2>&1 & exit; }; until [ -e end ]; do sleep 0.1; done';
   const number = await sh(`plumpos batch --detach -k '${job}' ::: 1 2 3`);
   await untilDetails(number, ({ done, running }) => done === 1 && running === 2);
   await sh(`plumpos sweeps kill ${number} --job 2; pkill -9 -f '[i]nternal-sweep ${number}'`);
-  await sh.until('grep -c 1 tries', '2');
-  t.like(await sh.try(`touch end; plumpos sweeps wait ${number}; grep -c 2 tries`), { stdout: '1\n' });
+  await sh.until('grep -c 1 tries.log', '2');
+  t.like(await sh.try(`touch end; plumpos sweeps wait ${number}; grep -c 2 tries.log`), { stdout: '1\n' });
   t.like(await detailsOf(number), { failed: 1 });
   await sh(`for pid in $(plumpos ps | awk 'NR > 1 { print $1 }'); do plumpos kill $pid; done`);
 });

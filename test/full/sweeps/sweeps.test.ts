@@ -2,6 +2,7 @@
 import test from 'ava';
 import type { SweepView } from '#runtime/common/model/job/submission.ts';
 import { killAgent } from '../../helpers/lab/agents.ts';
+import { addHeadDisks, cutHeadPower } from '../../helpers/lab/head-disks.ts';
 import { upForJobs } from '../../helpers/lab/jobs-room.ts';
 import { LabUnderTest, nativeOr } from '../../helpers/lab/lab.ts';
 import { scriptFile, userShell } from '../../helpers/lab/user-shell.ts';
@@ -162,8 +163,8 @@ test.serial(
     const sh = userShell(lab, 'killed');
     // Job 2 has failed before, and job 3 fails in this sweep. Only the first is for --resume-failed.
     // The last jobs are held, so that the sweep is still there for each fault.
-    const job = `'echo {} >>runs; sleep 0.2; [ {} -le 100 ] || ${HELD}; echo {}; [ ! -e fail.{} ]'`;
-    await sh(`touch fail.2; plumpos batch --joblog log ${job} ::: 1 2 >/dev/null 2>&1; mv fail.2 fail.3; rm runs`);
+    const job = `'echo {} >>runs.log; sleep 0.2; [ {} -le 100 ] || ${HELD}; echo {}; [ ! -e fail.{} ]'`;
+    await sh(`touch fail.2; plumpos batch --joblog log ${job} ::: 1 2 >/dev/null 2>&1; mv fail.2 fail.3; rm runs.log`);
     const number = await sh(`touch hold; seq 120 | plumpos batch --detach -j4 --joblog log --resume-failed ${job}`);
     const followed = sh(`plumpos sweeps output --follow ${number}`);
     const kill = (name: string) => `pkill -KILL -u alice -f 'tools.cjs interna[l]-${name}'`;
@@ -182,32 +183,16 @@ test.serial(
     await sh('rm hold');
     t.deepEqual(sorted(await followed), numbers(120).slice(1));
     t.deepEqual(sorted(await sh('tail -n +4 log | cut -f 1')), numbers(120).slice(1));
-    t.is(await sh('grep -cx 3 runs'), '1');
+    t.is(await sh('grep -cx 3 runs.log'), '1');
     t.like(await sweepOf(number), { status: 3, done: 120, failed: 1 });
   },
 );
-
-/** A lab's head runs from RAM, so two images stand in for its disks. A flush of one does nothing for the other. */
-const MOUNT_DISKS = `modprobe loop 2>/dev/null; [ -e /dev/loop-control ] || mknod /dev/loop-control c 10 237
-for disk in store files; do
-  device=$(losetup -f | cut -d ' ' -f 1); [ -e $device ] || mknod $device b 7 \${device#/dev/loop}
-  mkdir -p /root/$disk /home/alice/disk; mount -o loop /root/$disk.img /root/$disk || exit
-done
-mount --bind /root/files /home/alice/disk; chown alice: /home/alice/disk`;
-const USE_STORE = 'mount --bind /root/store /var/lib/plumpos/submissions; systemctl restart plumpos';
-/** EXT4_IOC_SHUTDOWN without a flush of the journal: what is not on the disk now never gets there. */
-const CUT_DISKS = `echo 1 >/sys/fs/cgroup/plumpos-submissions/cgroup.freeze
-for disk in store files; do
-  mountpoint -q /root/$disk || exit
-  python3 -c 'import fcntl, os, sys; fcntl.ioctl(os.open(sys.argv[1], 0), 0x8004587d, bytes([2, 0, 0, 0]))' /root/$disk
-done; tar -C /root -czf /root/disks.tgz store.img files.img`;
 
 test.serial(
   'a power cut of home in the middle of 200 jobs loses no result, and repeats no job that was logged',
   async (t) => {
     const sh = userShell(lab, 'disk');
-    const format = 'for disk in store files; do mke2fs -q -t ext4 -b 4096 -N 2000 /root/$disk.img 24M; done';
-    await lab.on('head', 'sh', '-c', `${format}; ${MOUNT_DISKS}; ${USE_STORE}`);
+    await addHeadDisks(lab);
     await sh.until('plumpos sweeps --json', '[]');
     await sh.until('plumpos run true && echo ready', 'ready');
     // The file `running` is not on a disk, so it is gone after the cut.
@@ -220,18 +205,12 @@ test.serial(
     await sh.until('cat plain again | xargs', 'start 0 start 0');
     const holdLast = '[ {} -lt 200 ] || while [ -e ~/running ]; do sleep 0.1; done';
     const number = await sh(
-      `seq 200 | plumpos batch --detach --joblog log 'echo {} >>~/runs; sleep 0.1; ${holdLast}; echo {} >result.{}; echo {}'`,
+      `seq 200 | plumpos batch --detach --joblog log 'echo {} >>~/runs.log; sleep 0.1; ${holdLast}; echo {} >result.{}; echo {}'`,
     );
     await sh.until('[ $(wc -l <log) -gt 100 ] && echo reached', 'reached');
-    await lab.on('head', 'sh', '-c', CUT_DISKS);
-    await lab.ok('copy', 'head:/root/disks.tgz', lab.file('disks.tgz'));
-    await lab.ok('kill', 'head');
-    await lab.ok('start', 'head');
-    await lab.ok('copy', lab.file('disks.tgz'), 'head:/root/disks.tgz');
-    await lab.on('head', 'sh', '-c', `tar -C /root -xzf /root/disks.tgz; ${MOUNT_DISKS}`);
-    const logged = sorted(await sh('tail -n +2 log | cut -f 1'));
+    let logged = [];
+    await cutHeadPower(lab, async () => void (logged = sorted(await sh('tail -n +2 log | cut -f 1'))));
     t.true(logged.length >= 99 && logged.length < 200, `${logged.length} jobs were logged`);
-    await lab.on('head', 'sh', '-c', USE_STORE);
 
     await lab.until(
       () => sweepOf(number).catch(() => undefined),
@@ -240,7 +219,7 @@ test.serial(
     t.like(await sweepOf(number), { state: 'done', done: 200 });
     for (const results of ['cat result.*', `plumpos sweeps output ${number}`, 'tail -n +2 log | cut -f 1'])
       t.deepEqual(sorted(await sh(results)), numbers(200), results);
-    const runs = sorted(await sh('cat ~/runs'));
+    const runs = sorted(await sh('cat ~/runs.log'));
     t.deepEqual(
       logged.filter((job) => runs.includes(job)),
       [],

@@ -3,11 +3,13 @@ import test from 'ava';
 import { installPrograms, packedPrograms } from '../../helpers/lab/example-programs.ts';
 import { upForJobs } from '../../helpers/lab/jobs-room.ts';
 import { CAN_RUN_NATIVE, LabUnderTest } from '../../helpers/lab/lab.ts';
+import { HAS_REUSED } from '../../helpers/lab/reused-jobs.ts';
 import { scriptFile, userShell } from '../../helpers/lab/user-shell.ts';
 import { type Habit, HABIT_PACKAGES, HABITS, SCRATCH_BY_PID } from './habits.ts';
 
 const XARGS = 'seq 8 | xargs -P 4 -I {} sh -c "$(cat command)"';
-const BATCH = 'seq 8 | timeout 120 plumpos batch --joblog joblog "$(cat command)"';
+/** With -j, the later commands are not queued, and can take over the jobs of the first. */
+const BATCH = 'seq 8 | timeout 120 plumpos batch -j 4 --joblog joblog "$(cat command)"';
 const MAX_SWEEPS = 3;
 
 const lab = new LabUnderTest();
@@ -40,6 +42,10 @@ for (const [index, habit] of HABITS.entries())
     }
     t.is(members, '3');
   });
+
+nativeTest('the jobs of those sweeps have gone on with further commands', async (t) => {
+  t.is(await userShell(lab, '.').until(HAS_REUSED, 'yes'), 'yes');
+});
 
 nativeTest('an array of a job file equals xargs -P with a file named by PID', async (t) => {
   const before = scriptFile('array', '#!/bin/bash\n#SBATCH -a 1-8 -o out.%a\n./job $SLURM_ARRAY_TASK_ID');

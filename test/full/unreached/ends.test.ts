@@ -55,6 +55,14 @@ test.serial('the socket of a job stays in use through its moves, and is stale on
   t.is(stdout, 'in use\nin use\nreplaced\n', stderr);
 });
 
+test.serial("a job's socket with the longest possible name is in use at home too", async (t) => {
+  const renamed = (program) => program.replaceAll('"s"', `"${'s'.repeat(107)}"`);
+  const { stdout, stderr } = await inNewDirectory(
+    `plumpos run --on n1 ${renamed(LISTENER)} & ${until('[ -e bound ]')}; ${renamed(USURPER)}; ls sss* | wc -c; touch go; wait $!`,
+  );
+  t.is(stdout, 'in use\n108\n', stderr);
+});
+
 test.serial('jobs on one node share a socket, and may remove it', async (t) => {
   const script = `plumpos run --on n1 ${USURPER} && plumpos run --on n1 sh -c 'rm s'`;
   t.like(await withListener(script, 'plumpos run --on n1'), { status: 0, stdout: 'in use\n', stderr: '' });

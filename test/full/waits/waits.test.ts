@@ -154,6 +154,21 @@ mke2fs -q -t ext4 /root/others.img 8M; ${mount}`);
   },
 );
 
+test.serial('a sweep waits while a home without lasting inode numbers is unmounted', async (t) => {
+  const sh = userShell(lab, 'private');
+  const mount = 'mount --bind /run/decrypted ~alice/private/home';
+  await sh('mkdir home');
+  await asRoot(`mkdir /run/decrypted; mount -t ramfs ramfs /run/decrypted; chown alice: /run/decrypted; ${mount}`);
+  const job = `'${HELD}; touch done.{}'`;
+  const number = await sh(`touch ~/hold; cd home; plumpos batch --detach --home --nomig -j1 ${job} ::: 1 2`);
+  await sh.until('plumpos ps | grep -c running', '1');
+  await asRoot('umount -l ~alice/private/home; rm ~alice/hold');
+  await says(sh, 'plumpos sweeps', 'home is another directory than at the submission; mount');
+  await asRoot(mount);
+  await resultOf(sh, number);
+  t.is(await sh('ls home | xargs'), 'done.1 done.2');
+});
+
 test.serial('a sweep waits when its results, or a directory that its command names, are replaced', async (t) => {
   const sh = userShell(lab, 'others');
   await sh(`mkdir disk/named; cd disk/named; echo A >data; ${scriptFile('sim', `#!/bin/sh\n${HELD}; cat $1`)}`);

@@ -61,16 +61,9 @@ export const FILES: readonly MigrationRow[] = [
   },
   {
     what: 'fcntl locks and flock',
-    how: 'the locks stay held; in the first migration from home another process can take one, and the job then waits',
+    how: 'the locks stay held, also those of directories',
     openMosix: '',
     test: KINDS,
-  },
-  {
-    what: 'a flock on a directory, before the first migration',
-    obstacle: 'directory-lock',
-    how: '',
-    openMosix: '',
-    test: 'a flock on a file holds after a migration, and one on a directory keeps the job at home',
   },
   {
     what: 'a lock that only a mapping holds, on shared memory',
@@ -78,13 +71,6 @@ export const FILES: readonly MigrationRow[] = [
     how: '',
     openMosix: '',
     test: 'a job stays where it is if a mapping holds a lock on its shared memory',
-  },
-  {
-    what: 'a lock that only a mapping holds, before the first move from home',
-    obstacle: 'awaited-lock',
-    how: '',
-    openMosix: '',
-    test: 'a job stays at home while another process waits for the lock of its mapping',
   },
   {
     what: 'a SQLite database in WAL mode',
@@ -127,6 +113,13 @@ export const FILES: readonly MigrationRow[] = [
     how: '',
     openMosix: '',
     test: `${REASON_TEST} files that its user could not reopen`,
+  },
+  {
+    what: 'a file that the [default rules](default-rules.md) keep from other PCs',
+    obstacle: 'closed-file',
+    how: '',
+    openMosix: '',
+    test: 'a process that has a closed file open stays, also if that has been replaced, and succeeds',
   },
   {
     what: 'a program that [depends on](jobs.md#files) /run, or a FUSE or network mount that is not listed',

@@ -61,6 +61,13 @@ const PROGRAMS: readonly MigrationRow[] = [
     test: `${REASON_TEST} a nested user namespace`,
   },
   {
+    what: 'a program that AppArmor or SELinux confines',
+    obstacle: 'security-module',
+    how: '',
+    openMosix: '',
+    test: 'a program whose AppArmor profile forbids nothing moves, and a confined one says why it stays',
+  },
+  {
     what: "root's programs",
     obstacle: 'root',
     how: 'no other member gets root access to home',

@@ -1,4 +1,4 @@
-// Tests the guarantee of `plumpos confine` as root of a node, with a client that speaks the protocol itself.
+// Tests the default rules and the guarantee of `plumpos confine` as root of a node, with a client that speaks the protocol itself.
 import { mkdtempDisposable } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
@@ -9,14 +9,14 @@ import { userShell } from '../lab/user-shell.ts';
 import { compileC } from '../system/compile-c.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../../..');
-const PREPARE = `plumpos confine --off; mkdir -p .git ../private/empty; echo secret >../private/key; echo 1 >input
+const PREPARE = `plumpos confine --off; mkdir -p .git ../private/empty ../private/inner; echo secret >../private/key; echo 1 >input
 echo '{}' >plumpos.config.json
 python3 -c 'import os; [os.setxattr(f, "user.note", b"x") for f in ("../private/key", "plumpos.config.json")]'`;
 const STATE = `stat -c '%n %s %a %h %y %z' ../private ../private/* * .git; cat ../private/key plumpos.config.json`;
 /** The client cannot continue after another process has used its connection, and its jobs end with it. */
-const PROBE = `for pid in $(pidof homefs); do
+const probeOf = (outside: string, settings: string) => `for pid in $(pidof homefs); do
   set -- $(tr '\\0' ' ' </proc/$pid/cmdline); [ "$2" = connect ] || continue
-  kill -STOP $pid; /run/raw-client $pid $4 /home/alice/room/project /home/alice/room/private 2>&1; kill -KILL $pid
+  kill -STOP $pid; /run/raw-client $pid $4 /home/alice/room/project /home/alice/${outside} /home/alice/${settings} 2>&1; kill -KILL $pid
 done`;
 
 /** With the flag 8, the server only returns the attributes. STATE shows that it has changed none. */
@@ -45,8 +45,8 @@ function stepsIn(lab: LabUnderTest) {
     await sh.until('plumpos ps --json', '[]');
   };
   /** Returns what the server has not refused. */
-  const probe = async () => {
-    const output = await lab.on('n1', 'sh', '-c', PROBE);
+  const probe = async (outside = 'room/private', settings = 'room/project/plumpos.config.json') => {
+    const output = await lab.on('n1', 'sh', '-c', probeOf(outside, settings));
     // A resumed job starts again from its checkpoint.
     await sh.until("cd; plumpos ps | awk 'NR > 1 { print $1 }' | xargs -r plumpos kill -9; plumpos ps --json", '[]');
     return output.replace(/^refused.*\n?/gm, '').trim();
@@ -62,19 +62,57 @@ function stepsIn(lab: LabUnderTest) {
 export function testConfinedHost(lab: LabUnderTest): void {
   const { sh, start, probe, expectProbe } = stepsIn(lab);
 
-  test.serial('the client of this test reads and changes the files of a user who is not confined', async (t) => {
-    await using directory = await mkdtempDisposable(path.join(os.tmpdir(), 'plumpos-raw-'));
-    const program = path.join(directory.path, 'raw-client');
-    const options = { cwd: ROOT, flags: ['-Inode-runtime'], isStatic: true };
-    await compileC(program, ['test/fixtures/homefs/raw-client.c'], options);
-    await lab.ok('copy', program, 'n1:/run/raw-client');
-    await sh(PREPARE);
-    await start();
-    const output = await probe();
-    await sh(`rm -rf ../private .git ./*\n${PREPARE}`);
-    for (const title of ['open', 'opendir', 'getxattr', 'chmod', 'create', 'unlink', 'plant a link'])
-      t.regex(output, new RegExp(`^done ${title}$`, 'm'));
-  });
+  test.serial(
+    'the client of this test reads and changes the ordinary files of a user who is not confined',
+    async (t) => {
+      await using directory = await mkdtempDisposable(path.join(os.tmpdir(), 'plumpos-raw-'));
+      const program = path.join(directory.path, 'raw-client');
+      const options = { cwd: ROOT, flags: ['-Inode-runtime'], isStatic: true };
+      await compileC(program, ['test/fixtures/homefs/raw-client.c'], options);
+      await lab.ok('copy', program, 'n1:/run/raw-client');
+      await sh(PREPARE);
+      await start();
+      const output = await probe();
+      await sh(`rm -rf ../private .git ./*\n${PREPARE}`);
+      for (const title of [
+        'open',
+        'read again',
+        'seek',
+        'copy into the project',
+        'move its directory',
+        'opendir',
+        'getxattr',
+        'chmod',
+        'create',
+        'unlink',
+        'plant a link',
+      ])
+        t.regex(output, new RegExp(`^done ${title}$`, 'm'));
+    },
+  );
+
+  for (const [how, directory, mode] of [
+    ['name', '.password-store', 644],
+    ['mode', '.config/raw', 600],
+  ])
+    test.serial(`root of a node cannot read, link, rename or change a file that its ${how} closes`, async (t) => {
+      const files = `~/${directory}/key ~/${directory}/inner/key ~/.rawrc`;
+      const state = `stat -c '%n %s %a %h %y %z' ${files}; cat ${files} input`;
+      await sh(
+        `mkdir -p ~/${directory}/empty ~/${directory}/inner; echo secret | tee ${files}; chmod ${mode} ${files}; chmod 644 ~/.rawrc`,
+      );
+      const before = await sh(state);
+      await start();
+      const done = (await probe(directory, '.rawrc')).replace(
+        /^flags 8\n(?:done (?:opendir|readdir|truncate|chmod|utime)\n)*/m,
+        '',
+      );
+      t.is(await sh(state), before);
+      await sh(`rm -rf ~/${directory} ~/.rawrc .git ./*\n${PREPARE}`);
+      const elsewhere = 'open in the project|move .git|plant a link|opendir';
+      const beside = mode === 600 ? '|readdir|create|tmpfile|mknod|mkdir|symlink|rmdir' : '';
+      t.is(done.replace(new RegExp(`^(?:flags \\d+|done (?:${elsewhere}${beside}))$`, 'gm'), '').trim(), '');
+    });
 
   test.serial('when confine returns, an idle node has neither its connection nor its cache', async (t) => {
     const readKey = async () => (await lab.exec('n1', ['sh', '-c', READ_THROUGH_MOUNT])).stdout;

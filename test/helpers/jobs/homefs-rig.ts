@@ -105,7 +105,8 @@ export class HomefsRig implements AsyncDisposable {
     // The process reads its token from stdin, and the agent's answer from stdout.
     const start = async (args: string) => {
       const child = this.#start(this.#inside(`exec ./homefs ${args}`));
-      child.stdin!.end(token);
+      // One that refuses its arguments may have exited already.
+      child.stdin!.on('error', () => {}).end(token);
       const [line] = await Promise.race([once(child.stdout!, 'data'), once(child, 'close')]);
       if (typeof line !== 'string') throw new Error(this.log);
       (child.stdout as Duplex).write('\n');

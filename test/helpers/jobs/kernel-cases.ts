@@ -66,7 +66,7 @@ export function testFilesAsAtHome(lab: LabUnderTest): void {
     expectAsAtHome(t, lab, 'deleted', ['first', 'second', 'removed', 'cleaned up']),
   );
 
-  test.serial('a flock on a file holds after a migration, and one on a directory keeps the job at home', (t) =>
-    expectAsAtHome(t, lab, 'locks', ['held', 'its flock on DIRECTORY would not hold on another member', 'held']),
+  test.serial('a flock on a file or directory holds after a migration', (t) =>
+    expectAsAtHome(t, lab, 'locks', ['held', 'held']),
   );
 }

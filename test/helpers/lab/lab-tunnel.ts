@@ -1,22 +1,27 @@
-// Forwards a local TCP port to a loopback port of a lab's head, as `ssh -L` would. The lab's network has no gateway.
+// Forwards a local TCP port to a port of a lab's head, as `ssh -L` would. The lab's network has no gateway.
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { attachLab } from '#builder/lab/control/control-client.ts';
 import type { LabUnderTest } from './lab.ts';
 
-/** Connects its standard input and output to the port in its argument. */
+/** Connects its standard input and output to the address and port in its argument. */
 const RELAY_SCRIPT = [
-  'use IO::Socket::INET; my $server = IO::Socket::INET->new("127.0.0.1:$ARGV[0]") or die $!; $| = 1;',
+  'use IO::Socket::INET; my $server = IO::Socket::INET->new($ARGV[0]) or die $!; $| = 1;',
   'if (fork) { print $_ while sysread $server, $_, 65536 }',
   'else { print $server $_ while sysread STDIN, $_, 65536; shutdown $server, 2 }',
 ].join(' ');
 const LIFE_SECONDS = 3600;
 
-export async function tunnelTo(lab: LabUnderTest, name: string, port: number): Promise<Disposable & { port: number }> {
+export async function tunnelTo(
+  lab: LabUnderTest,
+  name: string,
+  port: number,
+  address = '127.0.0.1',
+): Promise<Disposable & { port: number }> {
   const sockets = new Set<Socket>();
   const forward = async (socket: Socket) => {
     sockets.add(socket.on('error', () => {}));
-    const argv = ['perl', '-e', RELAY_SCRIPT, `${port}`];
+    const argv = ['perl', '-e', RELAY_SCRIPT, `${address}:${port}`];
     const session = await attachLab(lab.folder, { verb: 'exec', name, argv, tty: false, seconds: LIFE_SECONDS });
     socket.pipe(session.on('error', () => socket.destroy())).pipe(socket);
     socket.on('close', () => session.destroy());

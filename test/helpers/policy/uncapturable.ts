@@ -111,7 +111,6 @@ if os.fork():\n f.close()\n ${WAIT_FOR_STOP}\n os.wait(); os._exit(0)\ng.close()
   ],
   ['a file that it could not reopen', countAfter('f = open("f", "w"); os.chmod("f", 0)'), /could not be opened again/],
   ['a result file in /dev/shm', 'python3 count.py /dev/shm/plumpos-result', /it uses \/dev\/shm\/plumpos-result: /],
-  ['flock in its script', countInScript('lock = lambda: fcntl.flock(f, 2)'), /it uses flock: /],
   ['semget in its script', countInScript('find = lambda: semget(1, 1, 0)'), /it uses System V IPC: /],
   ['a half-read directory', countAfter('names = os.scandir(); next(names)'), /in the middle of reading the directory/],
   [

@@ -41,10 +41,7 @@ export const CORPUS: Readonly<Record<string, readonly (string | Buffer)[]>> = {
     '\x01-\n',
     `\xfd${'+'.repeat(600)}`,
   ],
-  lock: [
-    'lock:\t1: FLOCK  ADVISORY  WRITE 359 00:13:11691 0 EOF\n',
-    '{"inside":5,"fd":3,"kind":"flock","mode":"write","start":0,"end":-1,"file":"00:13:1"}',
-  ],
+  lock: ['{"inside":5,"fd":3,"kind":"flock","mode":"write","start":0,"end":-1,"file":"00:13:1"}'],
   deputy: [
     Buffer.concat([Buffer.from([0]), HELLO, frame('D', 1, 0, Buffer.from('out')), frame('A', 0, 0), EXITED]),
     Buffer.concat([Buffer.from([0]), HELLO, frame('R', 6, 0), frame('T', 20, 0)]),

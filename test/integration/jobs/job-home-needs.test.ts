@@ -28,13 +28,11 @@ function whyOf(script: string, args = ''): Promise<string> {
   return output(`rm -f ready go; plumpos run sh job.sh ${args} & ${awaitReady}; plumpos ps --why; touch go; wait`);
 }
 
-test.serial('ps --why names the flock, FIFO or descriptor that keeps a job at home', async (t) => {
-  t.regex(await whyOf('flock . true'), /it uses \S+: a flock on a directory holds only/);
+test.serial('ps --why names the FIFO or descriptor that keeps a job at home', async (t) => {
   await rig.sh('mkfifo fifo');
   t.regex(await whyOf('', '--input=fifo'), /it uses \S+\/fifo: a FIFO or socket connects only/);
   t.regex(await whyOf('read x <&5', '5<>fifo'), /it uses descriptor 5: it cannot be forwarded/);
-  t.regex(await whyOf('fd = os.open(".", 0)\nfcntl.flock(fd, 2)'), /it uses flock: it may lock a directory/);
-  t.notRegex(await whyOf('flock job.sh true'), /a flock on/);
+  t.notRegex(await whyOf('flock . true\nfcntl.flock(fd, 2)'), /flock/);
   t.notRegex(await whyOf('# flock is only mentioned here', '5>>log'), /it uses descriptor 5/);
 });
 

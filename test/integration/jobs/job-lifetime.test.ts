@@ -33,7 +33,7 @@ test.serial('the caller gets the status at once, and a background process still 
 
 test.serial('a daemon does not hold up a command substitution, and plumpos kill ends it', async (t) => {
   const script = `
-    pid=$(plumpos run bash -c 'setsid bash -c "await go; touch alive; exec sleep 1000" &>/dev/null </dev/null & echo $$' 2>&1)
+    pid=$(plumpos run bash -c 'setsid bash -c "await go; touch alive; exec sleep 1000" &>/dev/null </dev/null &' 2>&1 & echo $!; wait)
     plumpos wait $pid; echo "status $?"
     sleep 1.5; touch go; await alive
     plumpos kill $pid; await_no_jobs; echo ended`;

@@ -61,17 +61,17 @@ test.serial('a loss during the repetition itself repeats nothing', async (t) => 
 });
 
 test.serial(
-  'different output continues at a whole line, with a warning and its second version in a file',
+  'different output continues at a whole line, fails its job, and has its second version in a file',
   async (t) => {
     const result = await withLosses(1, (job) => job('first && echo 1 early || echo 1 much later; halt 0; echo 2'));
-    t.like(result, { status: 0, out: '1 early\n2\n', kept: ['1 much later\n'] });
-    t.regex(result.stderr, /^plumpos run: warning: the job repeated its work with other output .* is in \/\S+\n$/);
+    t.like(result, { status: 1, out: '1 early\n2\n', kept: ['1 much later\n'] });
+    t.regex(result.stderr, /^plumpos run: warning: the job fails, because it repeated its work .* is in \/\S+\n$/);
   },
 );
 
 test.serial('output that ends before it has caught up is not lost', async (t) => {
   const result = await withLosses(1, (job) => job('first && seq 5; halt 0; echo result'));
-  t.like(result, { status: 0, out: '1\n2\n3\n4\n5\n', kept: ['result\n'] });
+  t.like(result, { status: 1, out: '1\n2\n3\n4\n5\n', kept: ['result\n'] });
 });
 
 test.serial("a warning does not overwrite the job's own stderr file", async (t) => {

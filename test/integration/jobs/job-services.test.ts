@@ -59,12 +59,12 @@ test.serial("a job reaches its user's ports, and another user's only with --forw
 });
 
 test.serial('a service that starts after the job becomes reachable', async (t) => {
-  const running = job(
-    '',
-    `touch runs; until [ -s port ] && (: <>/dev/tcp/127.0.0.1/$(cat port)); do sleep 0.1; done; ${greet('$(cat port)')}`,
-  );
+  const { port, server } = await echoServer(USER);
+  server.kill('SIGKILL');
+  await once(server, 'exit');
+  const running = job('', `touch runs; until (: <>/dev/tcp/127.0.0.1/${port}); do sleep 0.1; done; ${greet(port)}`);
   await rig.sh(`until [ -e ${file('runs')} ]; do sleep 0.05; done`);
-  writeFileSync(file('port'), String((await echoServer(USER)).port));
+  await echoServer(USER, { port, host: '127.0.0.1' });
   t.is(await running, 'hello\n');
 });
 

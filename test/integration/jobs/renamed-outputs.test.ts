@@ -1,4 +1,4 @@
-// Recreates renamed outputs with the real shim, on the real files of an ordinary user.
+// Recreates the renamed outputs of an earlier release's checkpoint with the real shim, on the real files of an ordinary user.
 import { execFileSync } from 'node:child_process';
 import { chownSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,20 +12,24 @@ import { sanitizedPrograms } from '../../helpers/system/member-programs.ts';
 
 const user = { uid: 4321, gid: 4321, groups: [] };
 const files = { ...userFilesThrough(`${await sanitizedPrograms()}/shim`), ofDeputy: () => undefined };
+/** The release b667a0ed made checksums of outputs up to this size. */
+const LIMIT = 2 ** 30;
 const FINISH = 'printf later >>f.part; mv f.part f';
 const UNCHANGED = 'f:savedlater';
 const RECREATED = 'f:savedlater f.part:saved';
 
 /** Takes the checkpoint of a job that has written `saved` to its output. */
-async function saved(t: ExecutionContext, { name = 'f.part', before = '', held = {}, isStdout = false } = {}) {
+async function saved(t: ExecutionContext, { name = 'f.part', before = '', appends = false } = {}) {
   const cwd = mkdtempSync(`${realpathSync(tmpdir())}/renamed-`);
   t.teardown(() => rmSync(cwd, { recursive: true }));
   chownSync(cwd, user.uid, user.gid);
   const sh = (script: string) => execFileSync('sh', ['-ec', script], { cwd, ...user, encoding: 'utf8' }).trim();
   sh(`mkdir -p "$(dirname ${name})"; printf saved >${name}; ${before}`);
   const path = `${cwd}/${name}`;
-  const job = { deputy: {}, spec: { user, cwd, stdio: ['null', isStdout ? { path } : 'null'] } } as unknown as Job;
-  const record = await saveFiles(files, job, [{ path, isCode: false, isWriteOnly: true, ...held }]);
+  const job = { deputy: {}, spec: { user, cwd, stdio: [] } } as unknown as Job;
+  const [file] = (await saveFiles(files, job, [{ path, isCode: false }])).files;
+  const [sum] = file.size > LIMIT ? [] : await files.digest(user, [{ path, size: file.size, limit: LIMIT }]);
+  const record = { files: [{ ...file, unfinished: { appends, ...(sum && { sum }) } }] };
   const entry = {
     id: '5f3a09c2',
     uid: user.uid,
@@ -62,7 +66,7 @@ test('an output is found in another directory of the job, and may have been empt
 });
 
 test('each further resume finds the saved bytes, whether the job has appended to its copy or renamed it', async (t) => {
-  const { sh, resume } = await saved(t, { held: { appends: true } });
+  const { sh, resume } = await saved(t, { appends: true });
   for (const progress of [FINISH, ':', 'printf la >>f.part', FINISH, 'rm f.part']) {
     sh(progress);
     t.is(await resume(), RECREATED, progress);
@@ -100,11 +104,7 @@ for (const [title, options, change, reason] of [
   ['is too large for a checksum', { before: 'truncate -s 5G f.part' }, FINISH, /cannot be verified/],
   ['has left its inode number to another file', {}, 'rm f.part; sleep 0.1; printf saved >f', GONE],
   ['has left its name to another file', {}, `${FINISH}; printf saved >f.part`, /was replaced/],
-  ['is a rotated log', { name: 'run.log' }, 'mv run.log run.1.log', GONE],
   ['was set aside', {}, 'mv f.part f.part.1', GONE],
-  ['had its final name', { name: 'result' }, 'mv result kept', GONE],
-  ['was also open for reading', { held: { isWriteOnly: false } }, FINISH, GONE],
-  ["was the caller's redirection", { isStdout: true }, FINISH, GONE],
 ] as const)
   test(`a resume refuses a renamed output that ${title}`, async (t) => {
     const { sh, resume } = await saved(t, options);
@@ -134,7 +134,7 @@ test("a rename after --stop is the user's and is refused, unless the job has run
 });
 
 test('a job that appends is not resumed while its next output has a beginning', async (t) => {
-  const { sh, resume } = await saved(t, { held: { appends: true } });
+  const { sh, resume } = await saved(t, { appends: true });
   sh(`${FINISH}; printf next >g.part`);
   t.regex(await resume(), /may append to g.part again; remove that file/);
   sh('mkdir next; mv g.part next');

@@ -1,6 +1,6 @@
-// Tests the shim's commands for stopped tasks (file locks, TCP repair mode) and the sandbox in which it runs CRIU.
+// Tests the shim's commands for stopped tasks (TCP repair mode) and the sandbox in which it runs CRIU.
 
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,9 +11,6 @@ import { nativePrograms } from '../../helpers/system/member-programs.ts';
 const shim = path.join(await nativePrograms(), 'shim');
 const directory = mkdtempSync(path.join(tmpdir(), 'plumpos-tasks-'));
 test.after.always(() => rmSync(directory, { recursive: true }));
-
-/** struct flock of bytes 5 to 14. */
-const RANGE = 'pack("s s x4 q q i x4", F_WRLCK, 0, 5, 10, 0)';
 
 /** Runs `shim` and returns its output and exit status. */
 function run(args: readonly string[], input = ''): { lines: Record<string, unknown>[]; text: string; status: number } {
@@ -33,84 +30,12 @@ function parse(text: string): Record<string, unknown>[] {
     .map((line) => JSON.parse(line) as Record<string, unknown>);
 }
 
-/** Starts a Perl program that has the lock files a and b open. */
-function perl(work: string): ChildProcess {
-  const open = 'open(A, "+>>", "a"); open(B, "+>>", "b"); $| = 1;';
-  const range = `$range = ${RANGE};`;
-  return spawn('/usr/bin/perl', ['-MFcntl', '-e', `${open} ${range} ${work}`], {
-    cwd: directory,
-    stdio: ['pipe', 'pipe', 'inherit'],
-  });
-}
-
-/** Returns which of the two locks another process can take now. */
-async function free(): Promise<string> {
-  const child = perl(`print fcntl(A, F_SETLK, $range) ? "fcntl " : "", flock(B, 6) ? "flock" : "";`);
-  const [output] = (await Promise.all([child.stdout?.setEncoding('utf8').toArray(), once(child, 'close')])) as [
-    string[],
-    unknown,
-  ];
-  return output.join('').trim();
-}
-
-const state = (pid: number) => /^State:\s+(\w)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1];
-
-test.serial('the locks of a stopped program can be listed, released and reacquired', async (t) => {
-  const holder = perl(
-    `fcntl(A, F_SETLK, $range) && flock(B, 2) or die; while (1) { print ++$n, "\\n"; select(undef, undef, undef, 0.005) }`,
-  );
-  const pid = holder.pid ?? 0;
-  let counted = '';
-  holder.stdout?.setEncoding('utf8').on('data', (text: string) => (counted += text));
-  await once(holder.stdout as NodeJS.ReadableStream, 'data');
-  process.kill(pid, 'SIGSTOP');
-  while (state(pid) !== 'T') await new Promise((done) => setTimeout(done, 5));
-
-  const listed = run(['locks', `${pid}`]);
-  const short = listed.lines.map((entry) => [
-    entry['inside'],
-    entry['kind'],
-    entry['mode'],
-    entry['start'],
-    entry['end'],
-  ]);
-  t.deepEqual(short, [
-    [pid, 'fcntl', 'write', 5, 14],
-    [pid, 'flock', 'write', 0, -1],
-  ]);
-  t.is(await free(), '');
-  t.deepEqual(run(['unlock', `${pid}`]), listed);
-  t.is(await free(), 'fcntl flock');
-
-  const stranger = perl(`fcntl(A, F_SETLK, $range) or die; print "mine\\n"; <STDIN>;`);
-  await once(stranger.stdout as NodeJS.ReadableStream, 'data');
-  const refused = run(['relock', `${pid}`], listed.text);
-  t.deepEqual([refused.status, refused.lines.length, refused.lines[0]?.['kind']], [1, 1, 'fcntl']);
-  t.regex(String(refused.lines[0]?.['error']), /unavailable/);
-  stranger.stdin?.end();
-  await once(stranger, 'close');
-  t.is(run(['relock', `${pid}`], listed.text).status, 0);
-  t.is(await free(), '');
-  t.is(state(pid), 'T');
-
-  process.kill(pid, 'SIGCONT');
-  const before = counted.length;
-  while (counted.length < before + 100) await new Promise((done) => setTimeout(done, 5));
-  process.kill(pid, 'SIGKILL');
-  const numbers = counted.trimEnd().split('\n').map(Number);
-  t.deepEqual(
-    numbers,
-    numbers.map((_, i) => i + 1),
-    'the program continues without a gap',
-  );
-});
-
 test.serial('a TCP connection that was left in repair mode is resumed', async (t) => {
   const server =
     'use IO::Socket::INET; $l = IO::Socket::INET->new(Listen => 1, LocalAddr => "127.0.0.1") or die; print $l->sockport, "\\n"; $c = $l->accept;';
   const repair =
     '<STDIN>; setsockopt($c, 6, 19, pack("i", 1)) or die $!; print "repair\\n"; <STDIN>; print $c "hello\\n"; $c->flush; <STDIN>;';
-  const holder = perl(server + repair);
+  const holder = spawn('/usr/bin/perl', ['-e', `$| = 1; ${server}${repair}`]);
   const output = holder.stdout?.setEncoding('utf8') as NodeJS.ReadableStream;
   const [port] = (await once(output, 'data')) as [string];
   const peer = spawn('/usr/bin/perl', [

@@ -29,7 +29,7 @@ async function start(t: ExecutionContext) {
   t.teardown(() => void deputy.kill());
   const nextTicket = async () => (await once(deputy.stderr as Readable, 'data'))[0] as Buffer;
   await nextTicket();
-  const readAsJob = async () => (await execa('unshare', ['--pid', '--fork', 'cat', log])).stdout;
+  const readAsJob = async () => (await execa('sh', ['-c', 'printf homefs >/proc/$$/comm; exec cat <"$0"', log])).stdout;
   return { log, deputy, nextTicket, readAsJob };
 }
 

@@ -10,5 +10,5 @@ test('restore-tty.so exports exactly the symbols by which CRIU calls the interce
   const library = path.join(await nativePrograms(), 'restore-tty.so');
   const { stdout } = await tools.run('nm', ['-D', '--defined-only', library]);
   const names = stdout.split('\n').flatMap((line) => / T (\w+)$/.exec(line)?.[1] ?? []);
-  t.deepEqual(names.toSorted(), ['execvp', 'ioctl', 'openat64', 'ptrace', 'socket']);
+  t.deepEqual(names.toSorted(), ['execvp', 'getpid', 'ioctl', 'openat64', 'ptrace', 'socket']);
 });

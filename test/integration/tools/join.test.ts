@@ -92,6 +92,7 @@ const SYSTEMD = `mkdir -p /run/systemd/system
 cat >/usr/bin/systemctl <<'END'
 #!/bin/sh
 case "$*" in
+  *plumpos-sleep*) ;;
   start*) /usr/lib/plumpos/bin/node /usr/lib/plumpos/agent.cjs >/dev/null 2>&1 </dev/null & echo $! >/tmp/pid ;;
   disable*)
     if [ -e /tmp/broken ]; then echo 'Job for plumpos.service timed out' >&2; exit 1; fi

@@ -96,5 +96,5 @@ test.serial('as a job, a workload runs until the input of its deputy is closed',
     if (/^3 /m.test(output)) deputy.stdin?.end();
   });
   t.deepEqual(await once(deputy, 'close'), [0, null]);
-  t.regex(output, new RegExp(`^start ${deputy.pid}\\n(\\d+ \\d+ \\d+\\n){3,}end \\d+\\n$`));
+  t.regex(output, /^start \d+\n(\d+ \d+ \d+\n){3,}end \d+\n$/);
 });

@@ -30,10 +30,10 @@ async function serve(t: ExecutionContext, uid: number) {
 
 test.serial('a job from the page runs as the user, obeys only her, and outlives the server', async (t) => {
   const { server, ask, start, untilOutput } = await serve(t, USER);
-  const { pid, file } = await start('id -u; echo $$ >&2; until [ -e go ]; do sleep 0.1; done; echo done', {
+  const { pid, file } = await start('id -u; echo runs >&2; until [ -e go ]; do sleep 0.1; done; echo done', {
     name: 'nomig',
   });
-  await untilOutput(pid, new RegExp(`^${USER}\n${pid}\n$`));
+  await untilOutput(pid, new RegExp(`^${USER}\nruns\n$`));
   t.deepEqual(await ask('jobs/nice', { pid, nice: 5 }), {});
   const details = await ask<{ nice: number; reasons: string[] }>(`jobs/details?pid=${pid}`);
   t.deepEqual([details.nice, details.reasons.at(-1)], [5, 'locked (--nomig, plumpos lock)']);
@@ -44,12 +44,12 @@ test.serial('a job from the page runs as the user, obeys only her, and outlives 
   server.kill('SIGINT');
   await once(server, 'exit');
   t.like(await rig.sh(`touch go; plumpos wait ${pid}`, { uid: USER }), { status: 0 });
-  t.is(readFileSync(file, 'utf8'), `${USER}\n${pid}\ndone\n`);
+  t.is(readFileSync(file, 'utf8'), `${USER}\nruns\ndone\n`);
 });
 
-test.serial("an invalid option is reported in the job's output, and a missing directory at once", async (t) => {
-  const { ask, start, untilOutput } = await serve(t, USER);
-  await untilOutput((await start('true', { name: 'mem', value: 'much' })).pid, /--mem takes a size/);
+test.serial('an invalid option and a missing directory are refused at once', async (t) => {
+  const { ask, start } = await serve(t, USER);
+  t.regex((await start('true', { name: 'mem', value: 'much' })).error?.message ?? '', /^--mem takes a size/);
   const refused = await ask('jobs/start', { command: 'true', directory: '/nowhere', options: [] });
   t.is(refused.error?.message, 'there is no directory /nowhere');
 });

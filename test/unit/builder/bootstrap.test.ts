@@ -36,7 +36,9 @@ function clone(t: ExecutionContext, own: Readonly<Record<string, string>>, pinne
   const env = { PATH: path.join(pc, 'bin'), LOG: path.join(pc, 'log'), PINNED_NODE: path.join(pc, 'pinned') };
   const run = (...args: string[]) => {
     const { status, stdout, stderr } = spawnSync(path.join(pc, 'clone/plumpos'), args, { env, encoding: 'utf8' });
-    const ran = stdout.split('\n').flatMap((line) => /^ran \S+ \S*clone\/(.*)$/.exec(line)?.[1] ?? []);
+    const ran = stdout
+      .split('\n')
+      .flatMap((line) => /^ran \S+ (?:--require \S+ )?\S*clone\/(.*)$/.exec(line)?.[1] ?? []);
     return { status, ran, errors: stderr.split('\n').filter((line) => line !== '') };
   };
   return { run, directory: path.join(pc, 'clone'), npmRuns: () => readFileSync(env.LOG, 'utf8').trimEnd().split('\n') };

@@ -13,6 +13,9 @@ export interface BatchTask {
   readonly label?: JobLabel | undefined;
 }
 
+/** After a longer command the job ends, because a start costs little beside it. */
+export const MAX_SHORT_MS = 3000;
+
 /** It travels in the deputy's environment, which home gets with the request. */
 const VARIABLE = 'PLUMPOS_BATCH_TASK';
 const ENTRY = new RegExp(`^${VARIABLE}=(\\d{1,15}):(\\w{1,64})(:retry)?$`);

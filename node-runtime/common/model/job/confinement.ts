@@ -9,11 +9,16 @@ const LISTS = { write: paths, read: paths, hide: paths };
 export const decodeConfinement = object(LISTS);
 export type Confinement = Decoded<typeof decodeConfinement>;
 
+/** What a user without a list has changed of the default rules. */
+export const decodeExceptions = object({ allow: paths, hide: paths });
+export type Exceptions = Decoded<typeof decodeExceptions>;
+
 /** The body of `POST /v1/confinement`. A path leaves its other list when it is added to one. */
 export const decodeConfinementChange = object({
   write: optional(paths),
   read: optional(paths),
   hide: optional(paths),
+  allow: optional(paths),
   remove: optional(paths),
   off: optional(boolean),
 });
@@ -22,6 +27,8 @@ export type ConfinementChange = Decoded<typeof decodeConfinementChange>;
 export const decodeConfinementView = object({
   confined: boolean,
   ...LISTS,
+  /** Unless she is confined, this and `hide` are her exceptions to the default rules. */
+  allow: paths,
   /** Where home keeps the jobs' own /tmp, /var/tmp and ~/.cache. */
   privateDirectory: text(),
   /** The PIDs of the caller's jobs that have the rights from before the last change. */

@@ -51,18 +51,13 @@ export interface HostOps {
   dump(ref: GuestRef, to: ImageTarget): Promise<DumpRecord>;
   /** Sends the remaining images to the target. */
   send(ref: GuestRef, to: ImageTarget): Promise<void>;
-  /** Restores the guest. It is `queued` while it waits for its locks, and `prepared` once checked and stopped. */
-  restore(ref: GuestRef, spec: JobSpec, token: string, record: DumpRecord): Promise<'queued' | 'prepared'>;
-  /** Releases the guest's file locks on the source. */
-  unlock(ref: GuestRef, move: number): Promise<void>;
-  /** Waits until a queued guest is prepared. */
-  prepared(ref: GuestRef): Promise<void>;
+  /** Restores the guest, checks it and leaves it stopped. */
+  restore(ref: GuestRef, spec: JobSpec, token: string, record: DumpRecord): Promise<void>;
   /** Brings the network of a prepared guest up and lets it run. */
   go(ref: GuestRef): Promise<void>;
   /**
-   * Rolls a migration back on the source, from any step. It ends an operation that is still running, takes the locks
-   * again, repairs the sockets, brings the network up and lets the guest run. It fails with PLUMP_BUSY while another
-   * process holds one of the locks.
+   * Rolls a migration back on the source, from any step. It ends an operation that is still running, repairs the
+   * sockets, brings the network up and lets the guest run.
    */
   resume(ref: GuestRef, move: number): Promise<void>;
   /**
@@ -169,6 +164,8 @@ export interface HomeKernel {
   grant(member: string, user: JobUser, mounts?: readonly HomeMount[]): Promise<GrantedAccess>;
   /** The members and users that have not been fenced, including those of an earlier agent. */
   grants(): Promise<readonly { readonly member: string; readonly user: JobUser }[]>;
+  /** Whether this member cannot mount any home's files, not even its own. */
+  lacksFuse(): boolean;
   /** The PID of the server for this user's jobs at home itself, if one runs. */
   ownFileServer(user: JobUser): number | undefined;
   /** The `userKey` of each silent member and user that holds a lock for which a process waits, unless on such a member. */

@@ -85,10 +85,13 @@ const lock = object({
 });
 
 /** The state that the source records when it quiesces a job. */
+export const decodeLocks = list(lock);
+
 export const decodeQuiesceRecord = object({
   /** PIDs, inside the job, of tasks that were already stopped. They stay stopped. */
   stopped: list(integer(1)),
-  locks: list(lock),
+  /** Only the checkpoints of earlier releases have it. CRIU takes these locks itself. */
+  locks: optional(list(lock)),
 });
 export type QuiesceRecord = Decoded<typeof decodeQuiesceRecord>;
 
@@ -110,10 +113,6 @@ const decodeHeldFile = object({
   isCode: boolean,
   /** No task has it open for writing, or can write it through a mapping. */
   isReadOnly: optional(boolean),
-  /** No task has it open for reading, or has mapped it. */
-  isWriteOnly: optional(boolean),
-  /** A task has it open with O_APPEND. */
-  appends: optional(boolean),
 });
 export type HeldFile = Decoded<typeof decodeHeldFile>;
 
@@ -146,6 +145,10 @@ export const decodeDumpRecord = object({
   execs: optional(list(object({ stack: integer(), member: overlayAddressText }))),
   /** The PID that the job's next process or thread gets. Without it, the job counts from its `firstPid`. */
   nextPid: optional(decodePid),
+  /** The PIDs of the processes outside the job for which it has stand-ins. */
+  strangers: optional(list(decodePid)),
+  /** The remote port of a connection to a program outside the job. Only a checkpoint has it. */
+  outsidePort: optional(integer(0, 65_535)),
   /** The job was adapted as the dump's request asked. */
   isAdapted: optional(boolean),
 });
@@ -177,12 +180,12 @@ const fileText = text({ max: 512, pattern: NO_CONTROLS });
 export const decodeFindings = list(object({ trait: choice(...CODE_TRAITS), file: fileText }), 32);
 
 /**
- * Why a guard wants a job to go home: it has met an illegal instruction, or code with this trait. The job can also go on
- * where it is (`optional`), only at home (`needed`), or nowhere (`fatal`).
+ * Why a guard wants a job to go home: it has met an illegal instruction or code with this trait, or starts a container.
+ * The job can also go on where it is (`optional`), only at home (`needed`), or nowhere (`fatal`).
  */
 const decodeHold = object({
   urgency: choice('optional', 'needed', 'fatal'),
-  reason: choice('instruction', ...CODE_TRAITS),
+  reason: choice('instruction', 'container', ...CODE_TRAITS),
   file: fileText,
 });
 export type Hold = Decoded<typeof decodeHold>;
@@ -344,6 +347,3 @@ export const decodeMemberLoad = object({
   figures: optional(decodeLoadFigures),
 });
 export type MemberLoad = Decoded<typeof decodeMemberLoad>;
-
-/** The `file` of a lock for which the target's server queues, because the source holds it until it is killed. */
-export const QUEUE_TICKET = '0:0';

@@ -114,6 +114,8 @@ export interface Reasons {
 export interface WhyView extends Reasons {
   /** For an ordinary process that could be captured: why `plumpos auto` leaves it alone. */
   readonly notAutomatic?: string;
+  /** Says which database it waits for. */
+  readonly waits?: string;
   /** What would let it migrate. */
   readonly advice?: string;
   /** Every other member that answers, and why it could not take the job. */

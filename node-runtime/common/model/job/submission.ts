@@ -63,6 +63,8 @@ export interface SweepJob {
   readonly elapsedMs?: number;
   /** It runs far longer than the jobs that have succeeded. */
   readonly slow?: boolean;
+  /** A signal has stopped it. Its state is `running`. */
+  readonly stopped?: boolean;
   /** As in the job log. */
   readonly status?: number;
   readonly signal?: number;
@@ -74,6 +76,9 @@ export interface SweepJob {
 
 export interface SweepDetails extends SweepView {
   readonly running: number;
+  /** How many of the running jobs are lost, and how many are stopped, if any. */
+  readonly lost?: number;
+  readonly stopped?: number;
   readonly interrupted: number;
   /** The median time of the jobs that have succeeded. */
   readonly medianMs?: number;

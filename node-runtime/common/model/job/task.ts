@@ -14,8 +14,8 @@ export interface TaskStatus {
   readonly gids: readonly number[];
   readonly groups: readonly number[];
   readonly noNewPrivileges: boolean;
-  /** The task has a seccomp filter. */
-  readonly filtered: boolean;
+  /** The number of its seccomp filters. */
+  readonly filters: number;
   /** Inheritable, permitted, effective, bounding, ambient, as the kernel writes them. */
   readonly capabilities: readonly string[];
 }

@@ -20,6 +20,10 @@ const FACTS = {
   links: list(decodeLink, 64),
   /** Of its hottest sensor. */
   temperatureC: optional(integer()),
+  /** The reading of a sensor that is near its critical temperature. */
+  hotC: optional(integer()),
+  /** The errors in its RAM that ECC has corrected since the boot. */
+  correctedErrors: optional(integer()),
   /** The lines of its hardware report, if the caller has asked for them. */
   report: optional(list(text({ max: 1024 }), MAX_REPORT_LINES)),
 };

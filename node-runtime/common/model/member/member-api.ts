@@ -1,5 +1,5 @@
 // The RPC calls between members, with their decoders and timeouts.
-import { choice, type Decoder, integer, list, nothing, optional, tuple } from '../../base/decoder.ts';
+import { type Decoder, integer, list, nothing, optional, tuple } from '../../base/decoder.ts';
 import {
   decodeDumpRecord,
   decodeFileParts,
@@ -50,11 +50,9 @@ export const HOST_CALLS: Readonly<Record<keyof HostOps, MemberCall>> = {
   send: { args: tuple(ref, decodeImageTarget), ...done, ms: 21_600_000 },
   restore: {
     args: tuple(ref, decodeJobSpec, tokenText, decodeDumpRecord),
-    value: choice('queued', 'prepared'),
+    ...done,
     ms: 120_000,
   },
-  unlock: { args: tuple(ref, move), ...done, ms: 10_000 },
-  prepared: { args: tuple(ref), ...done, ms: 90_000 },
   go: { args: tuple(ref), ...done, ms: 15_000 },
   resume: { args: tuple(ref, move), ...done, ms: 90_000 },
   discard: { args: tuple(ref, optional(decodeLaneOffer)), value: decodeGuestExit, ms: 30_000 },

@@ -14,7 +14,6 @@ export const CAPTURE_KINDS = {
   undumpable: { text: 'it is not dumpable' },
   namespaces: { text: 'it has namespaces of its own ({types})', remedy: TRY_RUN.unconfined },
   chroot: { text: 'it runs in a chroot', remedy: TRY_RUN.unconfined },
-  'security-module': { text: 'it is confined by a security module ({label})' },
   seccomp: { text: 'it is confined by seccomp', remedy: TRY_RUN.unconfined },
   'no-new-privs': {
     text: 'it may have a sandbox such as Landlock (no_new_privs is set)',

@@ -41,14 +41,6 @@ const PIN_KINDS = {
     text: 'it uses {path}: a FIFO or socket connects only processes of one member',
     remedy: "use a pipe, as in 'producer | plumpos run consumer'",
   },
-  'locks-directory': {
-    text: 'it uses {path}: a flock on a directory holds only on one member',
-    remedy: 'lock a file instead',
-  },
-  'calls-flock': {
-    text: 'it uses flock: it may lock a directory, and such a lock holds only on one member',
-    remedy: `if it locks only files, ${IF_HARMLESS}`,
-  },
   'calls-system-v': {
     text: 'it uses System V IPC: its semaphores, queues and memory exist only on this machine',
     remedy: `if only its own processes use them, ${IF_HARMLESS}`,
@@ -59,6 +51,11 @@ const PIN_KINDS = {
     text: 'it uses /: a 32-bit member does not serve its files',
     remedy: 'start it on a 64-bit member',
   },
+  'no-fuse': {
+    text: 'it has started at home, which lacks FUSE',
+    remedy: "run 'sudo modprobe fuse' there, or start it with 'plumpos run --on NODE'",
+  },
+  'before-upgrade': { text: 'it has started at home before an upgrade', remedy: 'start it again' },
   'many-mounts': {
     text: 'it uses /: {count} file systems are mounted; the maximum for a job is {max}',
     remedy: 'unmount some of them',
@@ -77,6 +74,7 @@ export const JOB_KINDS = {
   ...PIN_KINDS,
   traced: { text: 'ptrace: {program} traces it', remedy: 'detach the debugger' },
   'user-namespace': { text: 'nested user namespace', remedy: START_THERE },
+  'security-module': { text: 'it is confined by a security module ({label})', remedy: START_THERE },
   'huge-pages': { text: 'huge pages', remedy: "turn off the program's use of MAP_HUGETLB" },
   'secret-memory': { text: 'secret memory (memfd_secret)', remedy: START_THERE },
   'message-queue': { text: 'POSIX mqueue {name}', remedy: START_THERE },
@@ -95,9 +93,7 @@ export const JOB_KINDS = {
     passes: 'often',
     remedy: 'try again after the copy',
   },
-  'directory-lock': { text: 'its flock on {path} would not hold on another member', remedy: 'lock a file instead' },
   'mapped-lock': { text: 'a mapping may hold a lock on {path} that cannot be passed on', remedy: START_THERE },
-  'awaited-lock': { text: 'another process waits for its lock on {path}', remedy: START_THERE },
   'wal-database': {
     text: 'the SQLite database {path} is open in WAL mode',
     remedy: WITHOUT_WAL,
@@ -109,6 +105,10 @@ export const JOB_KINDS = {
   'denied-file': {
     text: '{path} could not be opened again by its user',
     remedy: 'give the user access to it and to the directories above it',
+  },
+  'closed-file': {
+    text: 'it has {path} open, which other PCs may not use',
+    remedy: "use 'plumpos confine --allow PATH' if they may",
   },
   'failing-file': { text: '{path} could not be opened again by its user ({error})', remedy: AFTER_CLOSE },
   'outside-file': { text: '{path} was opened outside the job', remedy: AFTER_CLOSE },

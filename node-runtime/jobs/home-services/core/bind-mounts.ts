@@ -60,7 +60,25 @@ export function chooseBinds<T extends Bind>(possible: readonly T[]): T[] {
 
 /** The path at which the outer mount shows the same file. */
 export function sourcePath({ outer, inner }: Bind): string {
-  return outer === '/' ? inner || '/' : outer + inner;
+  return joined(outer, inner);
+}
+
+export function deepestMount(table: readonly RootedMount[], file: string): RootedMount | undefined {
+  const above = table.filter((mount) => isWithin(file, mount.path));
+  return above.toSorted((a, b) => a.path.length - b.path.length).at(-1);
+}
+
+/** Returns all paths at which the mounts show this file. */
+export function aliasesOf(table: readonly RootedMount[], file: string): string[] {
+  const own = deepestMount(table, file);
+  if (own === undefined) return [file];
+  const inner = joined(own.root, below(file, own.path));
+  const showing = table.filter(({ device, root }) => device === own.device && isWithin(inner, root));
+  return [file, ...showing.map(({ path, root }) => joined(path, below(inner, root)))];
+}
+
+function joined(directory: string, rest: string): string {
+  return directory === '/' ? rest || '/' : directory + rest;
 }
 
 /** The server enforces the flags of the outer mount. A host can only add to them. */

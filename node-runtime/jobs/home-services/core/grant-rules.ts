@@ -4,14 +4,26 @@ import { bytesOf } from '../../../common/base/byte-text.ts';
 import { PlumpError } from '../../../common/base/errors.ts';
 import { isWithin } from '../../../common/base/is-within.ts';
 import { shellWord } from '../../../common/base/shell-word.ts';
-import type { Confinement, ConfinementChange } from '../../../common/model/job/confinement.ts';
+import type { Confinement, ConfinementChange, Exceptions } from '../../../common/model/job/confinement.ts';
 import { MAX_LISTED } from '../../../common/model/job/listed-mounts.ts';
 import { MFS } from '../../../common/model/mfs.ts';
 import { PATHS } from '../../../common/model/paths.ts';
 import { isRuntimeState } from '../../../common/model/runtime-state.ts';
 
 /** The letters by which jobs/homefs/grant.h knows the kinds. */
-export const RULE_LETTERS = { write: 'w', read: 'r', system: 's', private: 'p', hide: 'h' } as const;
+export const RULE_LETTERS = {
+  write: 'w',
+  read: 'r',
+  system: 's',
+  private: 'p',
+  hide: 'h',
+  all: 'a',
+  allModes: 'A',
+  closed: 'c',
+  home: 'H',
+  entry: 'e',
+  inside: 'i',
+} as const;
 export type RuleKind = keyof typeof RULE_LETTERS;
 
 /** The path is a byte string. In a list of rules, parents come first. */
@@ -43,6 +55,10 @@ export function ruleOf(rules: readonly Rule[], file: string): Rule | undefined {
   return rules.findLast((rule) => isWithin(file, rule.path));
 }
 
+export function sortedRules(kinds: ReadonlyMap<string, RuleKind>): Rule[] {
+  return [...kinds].map(([file, kind]) => ({ kind, path: file })).toSorted((a, b) => (a.path < b.path ? -1 : 1));
+}
+
 /** Whether jobs can read the file that the user herself has at this path. */
 export function isShared(rules: readonly Rule[], file: string): boolean {
   return ['write', 'read', 'system'].includes(ruleOf(rules, file)?.kind ?? '');
@@ -60,8 +76,6 @@ export function rulesOf(
 ): Rule[] {
   const kinds = new Map<string, RuleKind>();
   const add = (kind: RuleKind, paths: readonly string[]) => paths.forEach((each) => kinds.set(bytesOf(each), kind));
-  const sorted = () =>
-    [...kinds].map(([file, kind]) => ({ kind, path: file })).toSorted((a, b) => (a.path < b.path ? -1 : 1));
   const isListed = (file: string) => list.write.some((directory) => isWithin(file, directory));
   add(
     'system',
@@ -79,39 +93,62 @@ export function rulesOf(
   add('private', [...TEMPORARY, path.join(home, '.cache')]);
   add('write', [`${PATHS.spool}/${uid}`]);
   for (const kind of ['hide', 'read', 'write'] as const) add(kind, list[kind]);
-  const listed = sorted();
+  const listed = sortedRules(kinds);
   for (const point of mountPoints.filter((each) => isShared(listed, each)))
     kinds.set(point, (ruleOf(listed, point) as Rule).kind);
-  return sorted();
+  return sortedRules(kinds);
 }
 
-/** Returns the list after a change, or undefined if the user is no longer confined. @throws PlumpError PLUMP_USAGE */
-export function changedList(
-  before: Confinement | undefined,
-  change: ConfinementChange,
-  owner: Owner,
-): Confinement | undefined {
-  if (change.off === true) return undefined;
-  const { write = [], read = [], hide = [], remove = [] } = change;
-  const old = before ?? { write: [], read: [], hide: [] };
-  const unknown = remove.find((file) => !Object.values(old).flat().includes(file));
-  if (unknown !== undefined) throw usage(`${unknown} is not in your list`, "'plumpos confine' prints it");
-  if (before === undefined && write.length + read.length === 0)
-    throw usage('your jobs are not confined', "first list your project's directory");
-  const named = [...write, ...read, ...hide, ...remove];
-  const next = (kept: readonly string[], added: readonly string[]) =>
-    [...new Set([...kept.filter((file) => !named.includes(file)), ...added])].toSorted();
-  const list = { write: next(old.write, write), read: next(old.read, read), hide: next(old.hide, hide) };
+/** Returns the list after a change. @throws PlumpError PLUMP_USAGE */
+export function changedList(before: Confinement, change: ConfinementChange, owner: Owner): Confinement {
+  if (change.allow !== undefined)
+    throw usage(
+      '--allow changes the default rules, which do not apply while you have a list',
+      'use --read, or list a directory',
+    );
+  const list = changed(before, change);
   checkList(list, owner);
   return list;
+}
+
+/** Returns the exceptions to the default rules after a change. @throws PlumpError PLUMP_USAGE */
+export function changedExceptions(
+  before: Exceptions,
+  change: ConfinementChange,
+  { home }: Owner,
+  mountPoints: readonly string[],
+): Exceptions {
+  for (const file of change.hide ?? []) {
+    const isMount = mountPoints.some((point) => isWithin(point, bytesOf(file)));
+    const isNeeded = isMount || SYSTEM.some((directory) => isWithin(directory, file));
+    const reason =
+      unlistableReason(file, home) ?? (isNeeded ? 'it holds a mount or the installed software' : undefined);
+    if (reason !== undefined) throw usage(`${file} cannot be hidden: ${reason}`, 'name a path inside it');
+  }
+  return changed(before, change);
+}
+
+function changed<Kind extends 'write' | 'read' | 'hide' | 'allow'>(
+  before: Readonly<Record<Kind, readonly string[]>>,
+  change: ConfinementChange,
+): Record<Kind, string[]> {
+  const kinds = Object.keys(before) as Kind[];
+  const { remove = [] } = change;
+  const unknown = remove.find((file) => !kinds.some((kind) => before[kind].includes(file)));
+  if (unknown !== undefined) throw usage(`${unknown} is not in your list`, "'plumpos confine' prints it");
+  const named = [...kinds.flatMap((kind) => change[kind] ?? []), ...remove];
+  const next = (kind: Kind): string[] => {
+    const files = new Set([...before[kind].filter((file) => !named.includes(file)), ...(change[kind] ?? [])]);
+    if (files.size > MAX_LISTED) throw usage(`each list has at most ${MAX_LISTED} paths`);
+    return [...files].toSorted();
+  };
+  return Object.fromEntries(kinds.map((kind) => [kind, next(kind)])) as Record<Kind, string[]>;
 }
 
 /** @throws PlumpError PLUMP_USAGE if the list would not keep the guarantee */
 export function checkList({ write, read, hide }: Confinement, { home }: Owner): void {
   const system = SYSTEM.find((directory) => isWithin(home, directory));
   if (system !== undefined) throw usage(`your home directory is in ${system}, which counts as installed software`);
-  if (Math.max(write.length, read.length, hide.length) > MAX_LISTED)
-    throw usage(`each list has at most ${MAX_LISTED} paths`);
   for (const file of [...write, ...read, ...hide]) {
     const reason = unlistableReason(file, home);
     if (reason !== undefined) throw usage(`${file} cannot be listed: ${reason}`, "name your project's own directory");

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { textOf } from '../../../common/base/byte-text.ts';
 import { PlumpError } from '../../../common/base/errors.ts';
 import { isWithin } from '../../../common/base/is-within.ts';
-import type { RootedMount } from './bind-mounts.ts';
+import { deepestMount, type RootedMount } from './bind-mounts.ts';
 import type { Rule } from './grant-rules.ts';
 
 /** @param rules they include the mount points below the listed paths @throws PlumpError PLUMP_REFUSED */
@@ -33,11 +33,6 @@ export function checkListedDisks(rules: readonly Rule[], table: readonly RootedM
           'remove one of the two from your list, or unmount it',
         );
     }
-}
-
-function deepestMount(table: readonly RootedMount[], file: string): RootedMount | undefined {
-  const above = table.filter((mount) => isWithin(file, mount.path));
-  return above.toSorted((a, b) => a.path.length - b.path.length).at(-1);
 }
 
 function refusal(reason: string, hint: string): PlumpError {

@@ -13,27 +13,35 @@ export function refusalsHook(home: Deps): JobHook {
 }
 
 export function noteRefusals({ notes }: Pick<Deps, 'notes'>, job: Job, isOver = false): void {
-  const refusals = notes?.refusalsOf(job.spec.user, job.id, isOver);
+  const refusals = notes?.refusalsOf(job, isOver);
   if (refusals !== undefined) job.refusals = refusals;
+  if (job.deputyRefusal !== undefined) noteDeputyRefusal(job, job.deputyRefusal);
+}
+
+/** @param text the message that the job's deputy has printed */
+export function noteDeputyRefusal(job: Job, text: string): void {
+  const { texts = [], hints = [] } = job.refusals ?? {};
+  job.deputyRefusal = text;
+  job.refusals = { texts: [...new Set([...texts, text])], hints, failsJob: true };
 }
 
 /**
- * Returns the files at home's own paths. A resume recreates only those with `isListed`.
+ * Returns the files at home's own paths.
  * @throws PlumpError PLUMP_REFUSED if the job cannot have one of them, or if a resume would hide its refusal
  */
 export function placedFiles<File extends { readonly path: string }>(
   home: Deps,
   job: Job,
   files: readonly File[],
-): (File & { readonly isListed?: boolean })[] {
+): File[] {
   const { confinements } = home;
   noteRefusals(home, job);
   if (job.refusals?.failsJob === true) throw new PlumpError('PLUMP_REFUSED', job.refusals.texts[0] ?? '');
   if (confinements === undefined || job.spec.user.grant === undefined) return [...files];
   return files.map((file) => {
-    const place = confinements.placeOf(job.spec.user, file.path);
-    if (place === undefined)
+    const path = confinements.placeOf(job.spec.user, file.path);
+    if (path === undefined)
       throw new PlumpError('PLUMP_REFUSED', `its host names ${textOf(file.path)}, which is not in your list`);
-    return { ...file, ...place };
+    return { ...file, path };
   });
 }

@@ -12,6 +12,7 @@ import type { Journal } from './job-table.ts';
 import type { Job } from '../../job/core/job.ts';
 import type { PidSpace } from './start/pid-ranges.ts';
 import type { Candidate } from './start/placement.ts';
+import type { UndoLogs } from './undo-logs.ts';
 import type { UserFiles } from './user-files.ts';
 import type { NetworkAccess } from './hosts/own-networks.ts';
 import type { Refusals } from '../../../common/model/job/confinement.ts';
@@ -110,8 +111,8 @@ export interface HomeBalance {
 export interface HomeConfinements {
   /** Whether a new job of the user would have the same rights. */
   isCurrent(user: JobUser): boolean;
-  /** Returns where home has a file that a host has named, and whether the job may change it in a listed directory. */
-  placeOf(user: JobUser, file: string): { readonly path: string; readonly isListed: boolean } | undefined;
+  /** Returns where home has a file that a host has named, or undefined if the job cannot have it. */
+  placeOf(user: JobUser, file: string): string | undefined;
 }
 
 /** The dependencies of a home. All of its I/O goes through them. */
@@ -150,10 +151,16 @@ export interface HomeDeps {
   readonly checkpoints?: CheckpointStore;
   /** Without it, the names of a job's files are trusted. */
   readonly files?: UserFiles;
+  /** Without it, a resume takes nothing back. */
+  readonly undo?: UndoLogs;
   /** Stores an ended job in the history. A later call for the same job replaces the record. */
   readonly confinements?: HomeConfinements | undefined;
   /** What the file servers have noted about a job. With `isOver`, the notes are deleted. */
-  readonly notes?: { refusalsOf(user: JobUser, id: string, isOver: boolean): Refusals | undefined };
+  readonly notes?: {
+    refusalsOf(job: Job, isOver: boolean): Refusals | undefined;
+    /** Returns a message if the job waits for a database that another member has open. */
+    waitOf(job: Job): string | undefined;
+  };
   readonly recordEnd?: (job: EndedJob) => void;
   /** This home's node number, which determines the IP addresses of its jobs. */
   number(): number;

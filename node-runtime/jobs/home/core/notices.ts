@@ -4,7 +4,7 @@ import type { HomeDeps } from './home-deps.ts';
 import type { Job } from '../../job/core/job.ts';
 
 type Deps = Pick<HomeDeps, 'relay' | 'event'>;
-type Topic = 'away' | 'unsaved' | 'signal';
+type Topic = 'away' | 'unsaved' | 'signal' | 'database';
 
 export class Notices {
   readonly #home: Deps;

@@ -1,4 +1,5 @@
 // Continues a job from the journal after an agent restart. See "Recovery" in docs/internals/migration.md.
+import { obstacle } from '../../../common/model/obstacles/obstacle.ts';
 import { type Job, moveOf } from '../../job/core/job.ts';
 import { hasEnded, isSettled } from '../../job/core/job-state.ts';
 import type { Uses } from './home-parts.ts';
@@ -16,6 +17,9 @@ type Deps = FinishDeps & Uses<'access' | 'hooks'>;
  */
 export async function recoverJob(home: Deps, job: Job): Promise<void> {
   if (hasEnded(job)) return home.ending.finish(job);
+  // An earlier release has let it use home's files directly, and no server can take its locks over.
+  if (job.local && job.generation > 0 && !job.spec.stays && !job.pinned.some(({ kind }) => kind === 'before-upgrade'))
+    job.pinned = [...job.pinned, obstacle('before-upgrade')];
   // Publish the ports without waiting for the other steps, or another job could take them.
   await Promise.all([retryForever(home, () => publishPorts(home, job)), continueJob(home, job)]);
 }

@@ -4,6 +4,7 @@ import { ISA_LEVELS } from '../../../common/model/cpu/isa-level.ts';
 import { textOf } from '../../../common/base/byte-text.ts';
 import { withoutControls } from '../../../common/base/controls.ts';
 import { requestKeyOf, RUN_OPTIONS } from '../../../common/cli/run-options.ts';
+import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 import type { PublishedPort } from '../../../common/model/job/guest-ops.ts';
 import type { JobHint } from '../../../common/model/job/job.ts';
 import {
@@ -16,7 +17,10 @@ import {
   type Stdio,
   SOCKET_ADDRESSES,
 } from '../../../common/model/job/job-spec.ts';
+import type { NextCommand } from '../core/start/new-job.ts';
 import { invalid, number, optional, type Records, recordsOf, required } from './records.ts';
+import { reuseOf, usageOf } from './reported-usage.ts';
+import { resumeOf, type ResumeRequest } from './resume-request.ts';
 
 /** A request to run a program. It does not contain the caller's identity, which comes from the kernel. */
 export interface RunRequest {
@@ -36,6 +40,9 @@ export interface RunRequest {
   readonly isInner?: true;
   /** The job must not start before the deputy has confirmed that. */
   readonly needsConfirmation?: true;
+  /** The batch may have a next command for the job. */
+  readonly isReusable?: true;
+  readonly next?: NextCommand;
   /** The command is `plumpos sh`. */
   readonly isShell?: true;
   /** Which CPU the program and its interpreters are for, as the deputy reports it, and the value of `--needs`. */
@@ -68,6 +75,8 @@ export interface RunRequest {
   readonly databases: readonly string[];
   /** The inherited descriptors that the deputy left out, because they cannot follow the job to where it was sent. */
   readonly dropped: readonly number[];
+  /** The numbers in the command that may be ports (system/native/clues.h). */
+  readonly namedPorts?: readonly number[];
   readonly program: Pick<JobSpec, 'umask' | 'nice' | 'rlimits' | 'argv' | 'env' | 'stdio' | 'terminal' | 'ignore'> &
     HomeLinks;
 }
@@ -86,14 +95,8 @@ export interface EndedRequest {
   readonly isOutlived?: true;
   /** A write of the failed job has lacked space, or else the disk of its working directory is low on space. */
   readonly space?: 'lacking' | 'low';
-}
-
-/** A request to continue from a checkpoint. `where` holds the members of `--on`. */
-export interface ResumeRequest {
-  readonly id: string;
-  readonly where: readonly string[] | undefined;
-  /** `--edited-input` */
-  readonly acceptsEdits?: true;
+  /** Why the deputy fails the job, as for a port that it was not given. */
+  readonly deputyRefusal?: string;
 }
 
 /** A deputy asks how far its job's checkpoints have come. After `--stop` it also tells how much output it wrote. */
@@ -108,6 +111,8 @@ export interface LateSignalsRequest extends Pick<EndedRequest, 'id' | 'token'> {
 
 export type DeputyRequest =
   | { readonly late: LateSignalsRequest }
+  /** A deputy fails its job, and has printed this text. */
+  | { readonly refused: Pick<EndedRequest, 'id' | 'token'> & { readonly text: string } }
   | { readonly run: RunRequest }
   | { readonly ended: EndedRequest }
   | { readonly resume: ResumeRequest }
@@ -130,6 +135,8 @@ export function decodeDeputyRequest(bytes: Buffer): DeputyRequest {
   if (verb === 'late') return { late: lateSignalsOf(records) };
   if (verb === 'outer') return { outer: true };
   if (verb === 'config') return { config: Buffer.from(required(records, 'text'), 'latin1') };
+  if (verb === 'refused')
+    return { refused: { id: required(records, 'id'), token: required(records, 'token'), text: refusalOf(records) } };
   if (verb !== 'ended') throw invalid(`unknown verb '${verb}'`);
   const waitStatus = number(records, 'status', 0, 2 ** 32) ?? 0;
   const space = optional(records, 'space');
@@ -141,19 +148,13 @@ export function decodeDeputyRequest(bytes: Buffer): DeputyRequest {
       ...usageOf(records),
       ...((space === 'lacking' || space === 'low') && { space }),
       ...(records.has('outlived') && { isOutlived: true }),
+      ...(records.has('refusal') && { deputyRefusal: refusalOf(records) }),
     },
   };
 }
 
-/** The figures come from the host. Absurd ones are dropped, so that the status still counts. */
-function usageOf(records: Records): Pick<EndedRequest, 'usage'> {
-  const [, cpuMs, residentKB] = /^(\d{1,13}) (\d{1,11})$/.exec(optional(records, 'usage') ?? '') ?? [];
-  return cpuMs === undefined ? {} : { usage: { cpuMs: Number(cpuMs), residentBytes: 1024 * Number(residentKB) } };
-}
-
-function resumeOf(records: Records): ResumeRequest {
-  const where = optional(records, 'on')?.split(',');
-  return { id: required(records, 'id'), where, ...(records.has('editedinput') && { acceptsEdits: true }) };
+function refusalOf(records: Records): string {
+  return withoutControls(required(records, 'refusal').slice(0, 256), '?');
 }
 
 function progressOf(records: Records): ProgressRequest {
@@ -184,7 +185,7 @@ function recoveryOf(records: Records): Pick<RunRequest, 'recovery'> {
 const RUN_KEYS = new Set([
   ...Object.keys(RUN_OPTIONS).map(requestKeyOf),
   ...`verb hostname cwdinode umask nice rlimit fd tty ignore i386 isa file arg env extra dropped clue special database
-  unreadable batch retryof interactive shell asked inner confirm`.split(/\s+/),
+  unreadable batch retryof interactive shell asked inner confirm named reusable next lastpid usage`.split(/\s+/),
 ]);
 
 function runOf(records: Records): RunRequest {
@@ -209,6 +210,7 @@ function runOf(records: Records): RunRequest {
     ...(records.has('shell') && { isShell: true }),
     ...(records.has('inner') && { isInner: true }),
     ...(records.has('confirm') && { needsConfirmation: true }),
+    ...reuseOf(records),
     architecture: architectureOf(records),
     only: optional(records, 'only')?.split(','),
     not: optional(records, 'not')?.split(','),
@@ -228,6 +230,7 @@ function runOf(records: Records): RunRequest {
     specials: (records.get('special') ?? []).slice(0, MAX_CLUES),
     databases: (records.get('database') ?? []).slice(0, MAX_CLUES),
     dropped: numbers(records, 'dropped', MAX_FD, MAX_EXTRAS),
+    ...(records.has('named') && { namedPorts: numbers(records, 'named', 65_535, 3 * C_CONSTANTS.MAX_NAMED_PORTS) }),
     program: {
       umask: Number.parseInt(required(records, 'umask'), 8),
       nice: number(records, 'nice', -20, 19) ?? 0,

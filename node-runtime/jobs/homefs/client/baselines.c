@@ -182,6 +182,21 @@ void baseline_note_flush(struct tracked_file *file, uint64_t offset)
 	list_add(&file->flushed, &chunk->by_flush);
 }
 
+void baseline_set_lagging(struct tracked_file *file, uint64_t offset, int is_lagging)
+{
+	struct chunk *chunk = baselines_chunk(file, offset);
+	unsigned bit = 1U << page_of(offset);
+	if (chunk != NULL)
+		chunk->lagging_pages =
+			(uint16_t)(is_lagging ? chunk->lagging_pages | bit : chunk->lagging_pages & ~bit);
+}
+
+int baseline_is_lagging(const struct tracked_file *file, uint64_t offset)
+{
+	const struct chunk *chunk = baselines_chunk(file, offset);
+	return chunk != NULL && (chunk->lagging_pages >> page_of(offset) & 1);
+}
+
 void baseline_update(struct tracked_file *file, uint64_t offset, const uint8_t *bytes, size_t length)
 {
 	uint8_t page[PAGE_BYTES];

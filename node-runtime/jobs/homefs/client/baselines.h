@@ -37,6 +37,8 @@ struct chunk {
 	uint32_t tail_start, tail_end;
 	/* One bit for each page that was written back since the last fsync. */
 	uint16_t flushed_pages;
+	/* One bit for each page whose baseline may lack one of the host's own writes. */
+	uint16_t lagging_pages;
 	/* The kernel was told to drop these pages, and none has been used since. */
 	uint8_t is_dropping;
 };
@@ -65,6 +67,10 @@ uint64_t baseline_hash(const struct tracked_file *file, uint64_t offset);
 /* Returns whether the bytes of the baseline are known, and has copied them to `page` then. */
 int baseline_get(const struct tracked_file *file, uint64_t offset, uint8_t page[PAGE_BYTES]);
 void baseline_set(struct tracked_file *file, uint64_t offset, const uint8_t page[PAGE_BYTES]);
+
+/* Home's page can differ from a lagging baseline although nobody else has changed it. */
+void baseline_set_lagging(struct tracked_file *file, uint64_t offset, int is_lagging);
+int baseline_is_lagging(const struct tracked_file *file, uint64_t offset);
 
 /* Notes that the kernel has written the page back. */
 void baseline_note_flush(struct tracked_file *file, uint64_t offset);

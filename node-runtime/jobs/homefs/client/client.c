@@ -10,7 +10,9 @@
 #include <unistd.h>
 
 #include "../control.h"
+#include "../originals.h"
 #include "../process.h"
+#include "../stand-ins.h"
 #include "../wire.h"
 #include "baseline-budget.h"
 #include "blocks/block-reads.h"
@@ -23,8 +25,8 @@
 #include "own-calls.h"
 #include "settling.h"
 
-enum { RETRY_MS = 200, CONNECT_TIMEOUT_MS = 5000, SET_IO_FLUSHER = 57 };
-enum { POLL_WIRE, POLL_NEWCOMER, POLL_CONTROL, POLL_BLOCKS, POLL_DEVICES };
+enum { RETRY_MS = 200, CONNECT_TIMEOUT_MS = 5000, SET_IO_FLUSHER = 57, MAX_DESCRIPTORS = 16384 };
+enum { POLL_WIRE, POLL_NEWCOMER, POLL_CONTROL, POLL_BLOCKS, POLL_ORIGINALS, POLL_STAND_INS, POLL_DEVICES };
 
 static struct newcomer newcomer = { .fd = -1 };
 static int has_greeted;
@@ -113,12 +115,16 @@ void client_run(const struct sockaddr_in6 *server, uid_t uid, const char *direct
 	prctl(SET_IO_FLUSHER, 1, 0, 0, 0);
 	if (chdir(directory) < 0 || chmod(".", 0711) < 0)
 		die("cannot enter %s: %s", directory, strerror(errno));
+	raise_descriptor_limit(MAX_DESCRIPTORS);
 	become(&(struct account){ .uid = NOBODY, .gid = NOBODY }, OOM_PROTECTED);
 	fds[POLL_BLOCKS] = (struct pollfd){ block_reads_start(), POLLIN, 0 };
+	fds[POLL_ORIGINALS] = (struct pollfd){ originals_start(), POLLIN, 0 };
+	fds[POLL_STAND_INS] = (struct pollfd){ stand_ins_start(), POLLIN, 0 };
 	queues_start();
 	announce(0);
 	for (;;) {
 		long timeout_ms = forward_send_postponed();
+		timeout_ms = earlier(timeout_ms, earlier(originals_check_if_due(), stand_ins_check_if_due()));
 		fds[POLL_WIRE] = wire_flush();
 		timeout_ms = earlier(timeout_ms, earlier(baseline_budget_enforce(), store_mark_old()));
 		timeout_ms = earlier(timeout_ms, earlier(queues_retry(), settling_timeout()));
@@ -127,6 +133,10 @@ void client_run(const struct sockaddr_in6 *server, uid_t uid, const char *direct
 		unsigned count = forward_has_room() ? device_count : 0;
 		if (poll(fds, POLL_DEVICES + count, (int)timeout_ms) < 0)
 			continue;
+		if (fds[POLL_ORIGINALS].revents != 0)
+			originals_collect();
+		if (fds[POLL_STAND_INS].revents != 0)
+			stand_ins_collect();
 		if (count == device_count && !has_requests())
 			settling_advance();
 		if (fds[POLL_WIRE].revents & ~POLLOUT)

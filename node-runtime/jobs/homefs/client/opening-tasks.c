@@ -2,12 +2,9 @@
 #define _GNU_SOURCE
 #include "opening-tasks.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "../process.h"
@@ -59,20 +56,7 @@ void opening_tasks_serve(char **args)
 
 void opening_tasks_start(void)
 {
-	int ends[2];
-	pid_t child = socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0 ? -1 : fork();
-	if (child < 0)
-		die("cannot start a process: %s", strerror(errno));
-	if (child == 0) {
-		setsid();
-		dup2(ends[1], STDIN_FILENO);
-		close(STDOUT_FILENO);
-		close(STDERR_FILENO);
-		execve("/proc/self/exe", (char *[]){ "homefs", "opening-tasks", NULL }, environ);
-		_exit(1);
-	}
-	close(ends[1]);
-	helper = ends[0];
+	helper = start_helper("opening-tasks", NULL);
 }
 
 int task_is_opening(uint32_t task)

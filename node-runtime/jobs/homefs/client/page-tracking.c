@@ -71,6 +71,8 @@ static void note_write(struct tracked_file *file, const struct fuse_in_header *h
 	const uint8_t *data = (const void *)(in + 1);
 	for (uint64_t at = in->offset, end = at + in->size; at < end; at += length_in_page(at, end)) {
 		int keeps = may_be_replaced && baseline_kind(file, at) != BASELINE_UNKNOWN;
+		if (keeps)
+			baseline_set_lagging(file, at, 1);
 		baseline_fetches_update(file, at, data + (at - in->offset), keeps ? 0 : length_in_page(at, end), send);
 	}
 }
@@ -195,6 +197,7 @@ static void note_data(struct tracked_file *file, const struct awaited *read, con
 			memcpy(padded, data, given);
 		}
 		baseline_update(file, at, given < length ? padded : data, length);
+		baseline_set_lagging(file, at, 0);
 		data += given;
 		left -= given;
 	}

@@ -47,7 +47,7 @@ static uint8_t *encode_page(struct tracked_file *file, struct page_change *chang
 	if (covers_tail(chunk, change))
 		ignore_cleared_tail(chunk, change, old);
 	if (page_change_compare(change, old))
-		out = page_change_encode_masked(change, out);
+		out = page_change_encode_masked(change, baseline_is_lagging(file, change->offset) ? NULL : old, out);
 	else
 		*out++ = CHANGE_NONE;
 	memcpy(old, change->bytes, change->length);
@@ -59,7 +59,7 @@ struct fuse_in_header *writeback_encode(struct tracked_file *file, const struct 
 {
 	const struct fuse_write_in *in = (const void *)(head + 1);
 	size_t max_pages = in->size / PAGE_BYTES + 2;
-	struct fuse_in_header *request = allocate(head->len + max_pages * (1 + MASK_BYTES));
+	struct fuse_in_header *request = allocate(head->len + max_pages * (1 + sizeof(uint64_t) + MASK_BYTES));
 	uint8_t *out = (uint8_t *)request + sizeof *head + sizeof *in;
 	struct page_change change = { .offset = in->offset };
 	for (uint64_t end = in->offset + in->size; change.offset < end; change.offset += change.length) {

@@ -8,6 +8,7 @@
 
 #include "../subpaths.h"
 #include "cache/names.h"
+#include "deputies.h"
 
 /* A lock file holds little more than a PID and a host name. */
 enum { MAX_LOCK_BYTES = 256 };
@@ -27,7 +28,7 @@ static int is_made_by(const struct job_record *job, const struct node *node)
 	uint64_t born_ms = node->identity.birth / 1000000;
 
 	if (node->is_renamed || node->has_creator)
-		return !node->is_renamed && node->creator == job->known.job.id;
+		return !node->is_renamed && node->creator == command_of(job->known.job.id);
 	return job->known.started_ms != 0 && born_ms + CLOCK_TICK_MS >= job->known.started_ms &&
 	       born_ms <= job->arrived_ms;
 }
@@ -86,7 +87,7 @@ void clean_up_note(const struct request *request, int result)
 		return;
 	if (opcode == FUSE_MKDIR || opcode == FUSE_SYMLINK || opcode == FUSE_MKNOD) {
 		request->subject->has_creator = 1;
-		request->subject->creator = request->head->gid;
+		request->subject->creator = command_of(request->head->gid);
 	}
 	if (is_exclusive(request))
 		request->subject->is_exclusive = 1;

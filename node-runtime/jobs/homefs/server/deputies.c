@@ -22,31 +22,43 @@ void deputies_open(const char *parent)
 	directory = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
 }
 
-enum { LINK_BYTES = 32 };
-
-/* The link has the deputy's PID, and perhaps a word after it. It is empty if the job has none. */
-static const char *link_of(uint32_t job, char text[LINK_BYTES])
+/* The text is PID.NUMBER with the number of the command, and may go on with a space and the name of a record. */
+static char *read_link(uint32_t job, char text[DEPUTY_TEXT_BYTES])
 {
 	char name[16];
 
 	snprintf(name, sizeof name, "%08x", job);
-	ssize_t length = readlinkat(directory, name, text, LINK_BYTES - 1);
+	ssize_t length = readlinkat(directory, name, text, DEPUTY_TEXT_BYTES - 1);
 	text[length < 0 ? 0 : length] = 0;
 	return text;
 }
 
-static long deputy_of(uint32_t job)
+uint32_t deputy_of(uint32_t job)
 {
-	return strtol(link_of(job, (char[LINK_BYTES]){ 0 }), NULL, 10);
+	char text[DEPUTY_TEXT_BYTES];
+
+	return (uint32_t)strtoul(read_link(job, text), NULL, 10);
 }
 
-int deputy_has_copy_at_home(uint32_t job)
+uint32_t command_of(uint32_t job)
 {
-	return strstr(link_of(job, (char[LINK_BYTES]){ 0 }), "home") != NULL;
+	char text[DEPUTY_TEXT_BYTES];
+	const char *dot = strchr(read_link(job, text), '.');
+
+	return dot == NULL ? job : job + (uint32_t)strtoul(dot + 1, NULL, 10);
+}
+
+int deputy_record_name(uint32_t job, char name[DEPUTY_TEXT_BYTES])
+{
+	char text[DEPUTY_TEXT_BYTES];
+	const char *space = strchr(read_link(job, text), ' ');
+
+	snprintf(name, DEPUTY_TEXT_BYTES, "%s", space == NULL ? "" : space + 1);
+	return space == NULL ? -1 : 0;
 }
 
 /* Unlike a signal, a pidfd tells a zombie from a process that runs. */
-static int has_exited(long pid)
+static int has_exited(uint32_t pid)
 {
 	struct pollfd process = { (int)syscall(SYS_pidfd_open, pid, 0), POLLIN, 0 };
 
@@ -60,7 +72,7 @@ static int has_exited(long pid)
 /* A deputy also exits after the link has got its successor, so the link is read again. */
 int deputy_is_gone(uint32_t job)
 {
-	long pid = deputy_of(job);
+	uint32_t pid = deputy_of(job);
 
 	return pid > 0 && has_exited(pid) && deputy_of(job) == pid;
 }

@@ -1,4 +1,4 @@
-/* Keeps liblockfile from removing a lock that it has never seen. See "Locks" in docs/internals/files.md. */
+/* Keeps liblockfile from removing a lock that it has never seen. See docs/internals/locks.md. */
 #ifndef HOMEFS_DOT_LOCKS_H
 #define HOMEFS_DOT_LOCKS_H
 

@@ -7,6 +7,9 @@
 operation entries_look_up, entries_symlink, entries_make_node, entries_make_directory, entries_link;
 operation entries_remove, entries_rename;
 
+/* A lookup for a listing. It fails for a special file, and for any name or file that the host may know already. */
+operation entries_look_up_new;
+
 /* Answers with the file of this O_PATH descriptor, which has the request's name, if any, in the request's node. */
 int entries_answer(struct request *request, int fd);
 

@@ -154,7 +154,7 @@ int fence_check_write(const struct request *request, const struct handle *handle
 {
 	int refusal = handle->is_killed || is_overtaken(handle) ? EIO : refusal_for(request, handle->job);
 
-	return handle->error != 0 ? handle->error : refusal;
+	return handle->error != 0 ? handle->error : refusal != 0 ? refusal : handle->unrecorded_error;
 }
 
 int fence_check_writeback(const struct node *node)

@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "deputies.h"
 #include "handles.h"
 
 enum { SECOND_NS = 1000000000 };
@@ -28,7 +29,7 @@ enum first_lock_role first_lock_role(struct node *node, const struct fuse_lk_in 
 		return FIRST_LOCK_NONE;
 	if (handle->has_created)
 		return is_new_and_empty(node) ? FIRST_LOCK_CREATOR : FIRST_LOCK_NONE;
-	int is_own = node->has_creator && node->creator == job;
+	int is_own = node->has_creator && node->creator == command_of(job);
 	return !is_own && is_new_and_empty(node) ? FIRST_LOCK_RIVAL : FIRST_LOCK_NONE;
 }
 

@@ -1,4 +1,4 @@
-/* Leaves the first flock of a new file to its creator. See "Locks" in docs/internals/files.md. */
+/* Leaves the first flock of a new file to its creator. See docs/internals/locks.md. */
 #ifndef HOMEFS_FIRST_LOCK_H
 #define HOMEFS_FIRST_LOCK_H
 

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -18,6 +19,7 @@
 #include "cache/rechecks.h"
 #include "confined/grant-paths.h"
 #include "covered.h"
+#include "deputies.h"
 #include "entries.h"
 #include "native/clock.h"
 #include "protection.h"
@@ -50,6 +52,14 @@ struct handle *handles_next_mappable(const struct node *node, struct handle *pre
 	while (next != NULL && next->access != O_RDWR)
 		next = handles_next(node, next);
 	return next;
+}
+
+struct handle *handles_next_of_job(uint32_t job, struct handle *previous)
+{
+	for (struct handle *each = previous == NULL ? handles : previous + 1; each < handles + next_id; each++)
+		if (each->node != NULL && each->job == job)
+			return each;
+	return NULL;
 }
 
 unsigned handles_count_mappable(uint32_t job)
@@ -98,9 +108,9 @@ static struct handle *add_handle(struct request *request, int fd, uint32_t flags
 	unsigned id = free_count > 0 ? free_ids[--free_count] : next_id++;
 	int access = flags & O_RDWR ? O_RDWR : flags & O_WRONLY ? O_WRONLY : O_RDONLY;
 	handles[id] = (struct handle){ node, fd, access, (flags & O_APPEND) != 0, .job = request->head->gid };
-	handles[id].opened_by = request->head->pid;
 	handles[id].opened_at = monotonic_ms();
 	request->opened = &handles[id];
+	node->has_other_writer &= node->opened[O_RDWR] > 0;
 	node->opened[access]++;
 	node->is_precious |= node->cache->is_system;
 	node_hold(node);
@@ -122,6 +132,7 @@ void handle_close(struct handle *handle)
 		other_writers_unwatch(node, handle->fd);
 	}
 	close(handle->fd);
+	free(handle->batch);
 	if (handle->access != O_WRONLY)
 		proofs_note_use(node, handle->opened_at);
 	node->opened[handle->access]--;
@@ -166,11 +177,12 @@ static void note_truncation(struct node *node)
 	cache_on_emptied(node);
 }
 
+/* A task that is in the middle of a listing would go on in a newer one, if another handle filled the kernel's cache. */
 static int can_cache_listing(struct node *node)
 {
 	struct file_state state;
-	return volumes[node->volume].has_reliable_times && !node->is_covered && node_state(node, &state) == 0 &&
-	       is_older((int64_t)state.attributes.ctime, TIMESTAMP_STEP_S);
+	return volumes[node->volume].has_reliable_times && !node->is_covered && node->handle_count == 1 &&
+	       node_state(node, &state) == 0 && is_older((int64_t)state.attributes.ctime, TIMESTAMP_STEP_S);
 }
 
 int handles_open(struct request *request)
@@ -220,7 +232,7 @@ static int answer_with_handle(struct request *request, int fd, uint32_t flags, i
 	add_handle(request, fd, flags, (void *)((char *)request->out + length))->has_created = (uint8_t)has_created;
 	if (has_created) {
 		request->subject->has_creator = 1;
-		request->subject->creator = request->head->gid;
+		request->subject->creator = command_of(request->head->gid);
 	}
 	if (request->subject->lookups > 1 && (flags & O_TRUNC))
 		note_truncation(request->subject);

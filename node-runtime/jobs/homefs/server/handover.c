@@ -4,12 +4,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "../process.h"
 #include "cache/host-cache.h"
 #include "holders.h"
-#include "lmdb.h"
 #include "loans.h"
 #include "mapped-locks.h"
 #include "ranges.h"
@@ -33,7 +33,8 @@ static void describe_mappings(const struct node *node, const struct holder *hold
                               uint32_t shim)
 {
 	lock->needs_descriptor = node->cache->is_system || mapped_locks_have_other_mapping(node, holder, shim);
-	lock->ticket.covers_mappings = !node->cache->is_system && mapped_locks_cover_all(node, holder);
+	lock->ticket.covers_mappings =
+		S_ISREG(node->identity.type) && !node->cache->is_system && mapped_locks_cover_all(node, holder);
 }
 
 int handover_list(struct node *node, uint64_t handle, struct homefs_lock *lock, uint32_t shim)
@@ -45,8 +46,6 @@ int handover_list(struct node *node, uint64_t handle, struct homefs_lock *lock, 
 		struct holder *holder = LIST_ITEM(link, struct holder, link);
 		if (lock->job == 0 ? holder->handle != handle : holder->job != lock->job)
 			continue;
-		if (lmdb_pins_job(node, holder->job))
-			return -EBUSY;
 		LIST_EACH (each, &holder->ranges)
 			if (index++ == lock->index) {
 				describe(holder, &LIST_ITEM(each, struct range, link)->lock, lock);

@@ -1,7 +1,7 @@
 /*
- * The host's locks, as real locks at home. See "Locks" in docs/internals/files.md.
+ * The host's locks, as real locks at home. See docs/internals/locks.md.
  *
- * Every connection to a SQLite database in WAL mode maps the file NAME-shm, and holds a shared lock on its byte 128.
+ * Every user of a database in shared memory maps one file, and holds a shared lock on one byte of it (databases.h).
  * Mappings are not coherent between machines, so the server takes that byte exclusively for the whole host, and keeps
  * the locks of the host's own processes on it in memory.
  */
@@ -17,12 +17,12 @@
 
 #include "../process.h"
 #include "cache/lifetimes.h"
-#include "cache/names.h"
+#include "databases.h"
 #include "handles.h"
 #include "native/homefs-calls.h"
 #include "ranges.h"
 
-enum { DATABASE_BYTE = 128, EXPECTED = 0 };
+enum { EXPECTED = 0 };
 struct list all_holders;
 
 static enum holder_kind kind_of(const struct fuse_lk_in *in)
@@ -79,10 +79,6 @@ static struct holder *add(struct node *node, enum holder_kind kind, uint64_t own
 
 void holder_drop(struct node *node, struct holder *holder)
 {
-	if (holder->is_queued) {
-		pthread_cancel(holder->waiter);
-		pthread_join(holder->waiter, NULL);
-	}
 	if (!holder->is_shared && holder->kind == HOLDS_FLOCK)
 		flock(holder->fd, LOCK_UN);
 	else if (!holder->is_shared)
@@ -114,13 +110,12 @@ struct holder *holders_expect(struct node *node, enum holder_kind kind, uint64_t
 	return fd < 0 ? add(node, kind, EXPECTED, handle) : holders_add(node, kind, EXPECTED, handle, fd);
 }
 
-int holders_is_database_byte(const struct node *node, const struct fuse_lk_in *in)
+int holders_is_database_byte(struct node *node, const struct fuse_lk_in *in)
 {
-	const struct name *name = node_name(node);
-	const char *suffix = name == NULL ? NULL : strrchr(name->text, '-');
-	int is_shared_memory = holders_have_database(node) || (suffix != NULL && strcmp(suffix, "-shm") == 0);
-	return is_shared_memory && kind_of(in) == HOLDS_RANGES && in->lk.start == DATABASE_BYTE &&
-	       in->lk.end == DATABASE_BYTE;
+	const struct holder *database = holders_find(node, HOLDS_DATABASE, 0);
+	if (kind_of(in) != HOLDS_RANGES || in->lk.start != in->lk.end)
+		return 0;
+	return database != NULL ? in->lk.start == database->database_byte : databases_include(node, in);
 }
 
 int holders_have_database(const struct node *node)
@@ -128,7 +123,7 @@ int holders_have_database(const struct node *node)
 	return holders_find(node, HOLDS_DATABASE, 0) != NULL;
 }
 
-/* The strongest lock on DATABASE_BYTE that a process of this host has, apart from `except`. */
+/* The strongest lock on the database's byte that a process of this host has, apart from `except`. */
 static uint32_t strongest_database_lock(const struct node *node, const struct holder *except)
 {
 	uint32_t type = F_UNLCK;
@@ -155,12 +150,20 @@ static void release_unused_database(struct node *node)
 
 static int set_database_lock(struct node *node, struct holder *holder, const struct fuse_lk_in *in)
 {
-	struct flock exclusive = { .l_type = F_WRLCK, .l_start = DATABASE_BYTE, .l_len = 1 };
-	if (conflicts(strongest_database_lock(node, holder), in->lk.type))
+	struct flock exclusive = { .l_type = F_WRLCK, .l_start = (off_t)in->lk.start, .l_len = 1 };
+	/* LMDB's last user would destroy the mutexes, although a program at home may be waiting to use them. */
+	int is_last_user = in->lk.start == LMDB_BYTE && holder->database_lock == F_RDLCK && in->lk.type == F_WRLCK;
+	if (is_last_user || conflicts(strongest_database_lock(node, holder), in->lk.type))
 		return -EAGAIN;
+	/* The creator of a database may have locked the byte before the server could recognise it. */
+	struct fuse_file_lock earlier = { in->lk.start, in->lk.end, F_UNLCK, 0 };
+	if (!list_is_empty(&holder->ranges) && holder->database_lock == F_UNLCK && !holder->is_shared &&
+	    holder_lock(holder, &earlier) == 0)
+		ranges_set(&holder->ranges, earlier);
 	struct holder *database = holders_find(node, HOLDS_DATABASE, 0);
 	if (database == NULL && (database = add(node, HOLDS_DATABASE, 0, in->fh)) == NULL)
 		return -errno;
+	database->database_byte = holder->database_byte = (uint8_t)in->lk.start;
 	int result = checked(fcntl(database->fd, F_OFD_SETLK, &exclusive));
 	if (result == 0)
 		holder->database_lock = in->lk.type;
@@ -187,13 +190,13 @@ static struct holder *add_owner(struct node *node, const struct fuse_lk_in *in, 
 	return holder;
 }
 
-int holder_lock(const struct holder *holder, const struct fuse_file_lock *lock, int waits)
+int holder_lock(const struct holder *holder, const struct fuse_file_lock *lock)
 {
 	struct flock range = range_of(lock);
 	if (holder->kind != HOLDS_FLOCK)
-		return checked(fcntl(holder->fd, waits ? F_OFD_SETLKW : F_OFD_SETLK, &range));
+		return checked(fcntl(holder->fd, F_OFD_SETLK, &range));
 	int operation = lock->type == F_UNLCK ? LOCK_UN : lock->type == F_RDLCK ? LOCK_SH : LOCK_EX;
-	return checked(flock(holder->fd, operation | (waits ? 0 : LOCK_NB)));
+	return checked(flock(holder->fd, operation | LOCK_NB));
 }
 
 static int change_lock(struct holder *holder, const struct fuse_file_lock *lock)
@@ -203,7 +206,7 @@ static int change_lock(struct holder *holder, const struct fuse_file_lock *lock)
 	/* A conversion that fails has released the old lock. */
 	if (holder->kind == HOLDS_FLOCK)
 		ranges_clear(&holder->ranges);
-	return holder_lock(holder, lock, 0);
+	return holder_lock(holder, lock);
 }
 
 int holders_set(struct node *node, const struct fuse_lk_in *in, uint32_t job)
@@ -221,7 +224,7 @@ int holders_set(struct node *node, const struct fuse_lk_in *in, uint32_t job)
 		return -errno;
 	if (lock->type != F_UNLCK && holders_is_database_byte(node, in))
 		return set_database_lock(node, holder, in);
-	if (lock->type == F_UNLCK && lock->start <= DATABASE_BYTE && lock->end >= DATABASE_BYTE) {
+	if (lock->type == F_UNLCK && lock->start <= holder->database_byte && lock->end >= holder->database_byte) {
 		holder->database_lock = F_UNLCK;
 		release_unused_database(node);
 	}
@@ -254,7 +257,7 @@ int holders_test(struct node *node, const struct fuse_lk_in *in, struct fuse_fil
 		holder->is_open_file = 1;
 	if (holders_have_database(node) && holders_is_database_byte(node, in)) {
 		uint32_t held = strongest_database_lock(node, holder);
-		*conflict = (struct fuse_file_lock){ DATABASE_BYTE, DATABASE_BYTE, F_UNLCK, 0 };
+		*conflict = (struct fuse_file_lock){ in->lk.start, in->lk.end, F_UNLCK, 0 };
 		conflict->type = conflicts(held, in->lk.type) ? held : F_UNLCK;
 		return 0;
 	}

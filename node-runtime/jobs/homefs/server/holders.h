@@ -2,8 +2,6 @@
 #ifndef HOMEFS_HOLDERS_H
 #define HOMEFS_HOLDERS_H
 
-#include <pthread.h>
-
 #include "request.h"
 
 enum holder_kind { HOLDS_RANGES, HOLDS_FLOCK, HOLDS_DATABASE };
@@ -27,11 +25,9 @@ struct holder {
 	uint8_t is_shared;
 	/* Its lock on the byte of a database's shared memory file. */
 	uint32_t database_lock;
+	uint8_t database_byte;
 	/* The secrets of the ticket that it has issued, and of the one with which it came. */
 	uint64_t secret, borrowed_secret;
-	/* This thread waits for its only lock while `is_queued` is set. */
-	pthread_t waiter;
-	int is_queued;
 };
 
 extern struct list all_holders;
@@ -47,7 +43,7 @@ struct holder *holders_expect(struct node *node, enum holder_kind kind, uint64_t
 struct holder *holders_add(struct node *node, enum holder_kind kind, uint64_t owner, uint64_t handle, int fd);
 
 /* Sets or removes a lock at home, without recording its range. Returns 0 or a negative errno. */
-int holder_lock(const struct holder *holder, const struct fuse_file_lock *lock, int waits);
+int holder_lock(const struct holder *holder, const struct fuse_file_lock *lock);
 
 void holder_drop(struct node *node, struct holder *holder);
 /* Returns NULL if the owner has no holder of this kind. */
@@ -64,10 +60,10 @@ void holders_drop_handle(struct node *node, uint64_t handle);
 
 /* Releases the locks of a job that home has given up. */
 void holders_drop_job(struct node *node, uint32_t job);
-/* Whether this host has the node to itself as the shared memory of a SQLite database in WAL mode. */
+/* Whether this host has the node to itself as the shared memory of a database. */
 int holders_have_database(const struct node *node);
 
 /* Whether this is the lock that every connection to such a database holds. */
-int holders_is_database_byte(const struct node *node, const struct fuse_lk_in *in);
+int holders_is_database_byte(struct node *node, const struct fuse_lk_in *in);
 
 #endif

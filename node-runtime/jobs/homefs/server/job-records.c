@@ -26,8 +26,7 @@ static int is_fenced(const struct job_record *record)
 
 int error_for_program(int error)
 {
-	return error == HOMEFS_PAGE_CONFLICT || error == HOMEFS_DATABASE_CONFLICT || error == HOMEFS_GIVEN_UP ? EIO
-	                                                                                                      : error;
+	return error == HOMEFS_PAGE_CONFLICT || error == HOMEFS_GIVEN_UP ? EIO : error;
 }
 
 static struct job_record *job_record_of(uint32_t job)

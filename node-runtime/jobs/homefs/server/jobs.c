@@ -7,8 +7,10 @@
 
 #include "handover.h"
 #include "job-records.h"
+#include "locks.h"
 #include "mapped-locks.h"
 #include "notes.h"
+#include "pids/read-pids.h"
 #include "unreached/claims.h"
 #include "unreached/fifos.h"
 
@@ -17,8 +19,6 @@ static int describe_job(struct homefs_job *job, uint32_t caller)
 	uint32_t id = job->id == 0 ? caller : job->id, actions = job->actions;
 	int is_own = job->id == 0;
 
-	if ((actions & HOMEFS_OWN_LOCKS) && mapped_locks_are_queued(id))
-		return -EAGAIN;
 	job_records_describe(id, job);
 	job->mappable_files = handles_count_mappable(id);
 	job->lock_holders = handover_count(id, (actions & HOMEFS_OWN_LOCKS) != 0);
@@ -28,7 +28,10 @@ static int describe_job(struct homefs_job *job, uint32_t caller)
 		job_records_forget(id);
 		claims_end(id);
 	}
-	if (is_own && job->error == 0 && notes_fail(id))
+	if (!is_own || !notes_exist(id))
+		return 0;
+	job->actions |= HOMEFS_HAS_NOTES;
+	if (job->error == 0 && notes_fail(id))
 		job->error = HOMEFS_NOTED;
 	return 0;
 }
@@ -41,7 +44,15 @@ static int introduce_job(struct homefs_introduction *introduction, uint32_t call
 	return 0;
 }
 
-static int run_call(const struct request *request, void *argument)
+static int meet(const struct homefs_meeting *meeting, uint32_t job)
+{
+	if (meeting->count > MAX_MET_PIDS)
+		return -EINVAL;
+	read_pids_show(job, meeting->pids, meeting->count);
+	return 0;
+}
+
+static int run_call(struct request *request, void *argument)
 {
 	const struct fuse_ioctl_in *in = request->body;
 	struct handle *handle = handle_of(request->node, in->fh);
@@ -53,6 +64,11 @@ static int run_call(const struct request *request, void *argument)
 		return describe_job(argument, request->head->gid);
 	case (uint32_t)HOMEFS_INTRODUCE:
 		return introduce_job(argument, request->head->gid);
+	case (uint32_t)HOMEFS_LOCK_DIRECTORY:
+		return locks_set_directory(request, in->fh,
+		                           ((const struct homefs_directory_lock *)argument)->operation);
+	case (uint32_t)HOMEFS_MEET:
+		return meet(argument, request->head->gid);
 	case (uint32_t)HOMEFS_LIST_LOCK:
 		return handover_list(request->node, in->fh, argument, shim);
 	case (uint32_t)HOMEFS_ADOPT:

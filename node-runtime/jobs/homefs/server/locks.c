@@ -8,17 +8,22 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 
 #include "cache/barrier.h"
 #include "cache/changes.h"
 #include "cache/freshness.h"
+#include "cache/host-cache.h"
 #include "cache/installed.h"
+#include "cache/invalidations.h"
+#include "cache/proofs.h"
+#include "databases.h"
 #include "fence.h"
 #include "first-lock.h"
 #include "handles.h"
 #include "holders.h"
-#include "lmdb.h"
 #include "mapped-locks.h"
 #include "native/clock.h"
 
@@ -30,8 +35,9 @@ static struct waiter {
 	uint64_t node;
 	struct fuse_lk_in in;
 	uint32_t job;
-	/* Otherwise it only waits for the first lock of a new file. */
+	/* Otherwise it only waits for the first lock of a new file, or for the host's turn at a database. */
 	int blocks;
+	struct database_wait turn;
 } waiters[MAX_WAITERS];
 static size_t waiter_count;
 static long delay_ms;
@@ -41,6 +47,23 @@ static void retry_soon(void)
 {
 	delay_ms = 0;
 	retry_at = 0;
+}
+
+/* A lock may guard any file that the job has mapped, and a store at home causes no event. */
+static void refresh_other_files(const struct node *locked, uint32_t job, struct ticket *ticket)
+{
+	for (struct handle *each = NULL; (each = handles_next_of_job(job, each)) != NULL;) {
+		struct node *node = each->node;
+		if (node == locked || each->access == O_WRONLY || !S_ISREG(node->identity.type) ||
+		    node->cache->is_system || node->program != NULL || node->is_locked_by_sqlite ||
+		    holders_have_database(node))
+			continue;
+		proofs_check_now(node, each->fd);
+		/* LMDB maps its data without asking for the size again. */
+		if (holders_have_database(locked))
+			invalidate_size(node);
+		ticket->flags |= FLAG_BARRIER;
+	}
 }
 
 /*
@@ -55,6 +78,9 @@ static int try_lock(struct node *node, const struct fuse_lk_in *in, uint32_t job
 		return result;
 	changes_read(NULL);
 	ticket->flags |= FLAG_ORDERED;
+	node->is_locked_by_sqlite = (uint8_t)databases_is_lock_of_sqlite(node, in);
+	if (host_caches && !node->is_locked_by_sqlite && !had_database)
+		refresh_other_files(node, job, ticket);
 	/* SQLite has opened the database and its log before this lock, and another machine may have written them since.
 	 */
 	int is_of_database = host_caches && holders_is_database_byte(node, in);
@@ -64,7 +90,7 @@ static int try_lock(struct node *node, const struct fuse_lk_in *in, uint32_t job
 		barrier_run(INSTALLED_FILES);
 	if (is_of_database || installed_has_declarations())
 		ticket->flags |= FLAG_BARRIER;
-	return had_database ? 0 : freshness_ensure(node, ticket, NULL, 1);
+	return had_database || S_ISDIR(node->identity.type) ? 0 : freshness_ensure(node, ticket, NULL, 1);
 }
 
 static int error_of(const struct node *node, uint64_t id)
@@ -73,17 +99,34 @@ static int error_of(const struct node *node, uint64_t id)
 	return handle == NULL ? 0 : -handle->error;
 }
 
+/* LMDB sets its lock file up only if its first request succeeds, so even that one waits for the other members. */
+static int awaits_turn(struct node *node, const struct waiter *waiter)
+{
+	const struct fuse_lk_in *in = &waiter->in;
+	return in->lk.start == LMDB_BYTE && (waiter->blocks || in->lk.type == F_WRLCK) &&
+	       !holders_have_database(node) && holders_is_database_byte(node, in);
+}
+
+/* Two such jobs may be waiting for each other. */
+static int has_other_database(uint32_t job)
+{
+	for (struct handle *each = NULL; (each = handles_next_of_job(job, each)) != NULL;)
+		if (holders_have_database(each->node))
+			return 1;
+	return 0;
+}
+
 /* Returns the result, or WAITS. */
 static int attempt(struct node *node, struct waiter *waiter, int is_first)
 {
 	if (waiter->in.lk.type != F_UNLCK && fence_has_given_up(waiter->job))
 		return -EIO;
-	if (lmdb_delays_lock(node, &waiter->in, is_first))
-		return WAITS;
 	enum first_lock_role role = waiter->blocks ? FIRST_LOCK_NONE : first_lock_role(node, &waiter->in, waiter->job);
 	if (role == FIRST_LOCK_RIVAL && !(is_first && first_lock_is_taken(node, waiter->in.lk.type)))
 		return WAITS;
 	int result = try_lock(node, &waiter->in, waiter->job, &waiter->ticket);
+	if (result == -EAGAIN && awaits_turn(node, waiter))
+		return databases_note_wait(node, &waiter->turn, has_other_database(waiter->job)) ? -ENOLCK : WAITS;
 	return result == -EAGAIN && (waiter->blocks || role == FIRST_LOCK_CREATOR) ? WAITS : result;
 }
 
@@ -91,7 +134,8 @@ int locks_set(struct request *request)
 {
 	const struct fuse_lk_in *in = request->body;
 	const struct fuse_in_header *head = request->head;
-	struct waiter waiter = { request->ticket, head->nodeid, *in, head->gid, head->opcode == FUSE_SETLKW };
+	struct waiter waiter = { request->ticket,     head->nodeid, *in, head->gid, head->opcode == FUSE_SETLKW,
+		                 { .job = head->gid } };
 	int result = attempt(request->node, &waiter, 1);
 	request->ticket = waiter.ticket;
 	retry_soon();
@@ -105,9 +149,30 @@ int locks_set(struct request *request)
 	return NO_REPLY;
 }
 
+/* The lock may guard the names in the directory, so the host must first drop those that have changed. */
+int locks_set_directory(struct request *request, uint64_t handle, uint32_t operation)
+{
+	uint32_t type = operation == LOCK_SH ? F_RDLCK : operation == LOCK_EX ? F_WRLCK : F_UNLCK;
+	uint32_t job = request->head->gid;
+	/* The owner 0 stands for a lock that is expected. */
+	struct fuse_lk_in in = {
+		.fh = handle, .owner = handle + 1, .lk = { 0, INT64_MAX, type, 0 }, .lk_flags = FUSE_LK_FLOCK
+	};
+	if (!S_ISDIR(request->node->identity.type) || !host_caches)
+		return -ENOTTY;
+	if (type == F_UNLCK && operation != LOCK_UN)
+		return -EINVAL;
+	if (type != F_UNLCK && fence_has_given_up(job))
+		return -EIO;
+	int result = try_lock(request->node, &in, job, &request->ticket);
+	request->ticket.flags |= result == 0 && type != F_UNLCK ? FLAG_BARRIER : 0;
+	return result;
+}
+
 static void answer_waiter(size_t index, int result)
 {
 	const struct waiter *waiter = &waiters[index];
+	databases_end_wait(&waiter->turn);
 	if (result != NO_REPLY)
 		reply(&waiter->ticket, node_at(waiter->ticket.volume, waiter->node), result, NULL);
 	memmove(&waiters[index], &waiters[index + 1], (--waiter_count - index) * sizeof waiters[0]);
@@ -148,7 +213,7 @@ int locks_interrupt(struct request *request)
 {
 	uint64_t unique = ((const struct fuse_interrupt_in *)request->body)->unique;
 	for (size_t i = 0; i < waiter_count; i++)
-		if (waiters[i].blocks && waiters[i].ticket.unique == unique &&
+		if ((waiters[i].blocks || waiters[i].turn.since != 0) && waiters[i].ticket.unique == unique &&
 		    waiters[i].ticket.volume == request->ticket.volume)
 			answer_waiter(i, -EINTR);
 	return NO_REPLY;

@@ -8,8 +8,6 @@
 #include "loans.h"
 #include "ranges.h"
 
-enum { MAX_QUEUED = 256 };
-
 static int is_of_mappings(const struct holder *holder, uint32_t job)
 {
 	return holder->is_mapped && holder->job == job;
@@ -35,26 +33,6 @@ static int has_range(const struct holder *holder, const struct fuse_file_lock *l
 	return 0;
 }
 
-static void *wait_for_lock(void *argument)
-{
-	const struct holder *holder = argument;
-	/* flock(2) is no cancellation point, and this thread owns nothing. */
-	pthread_setcanceltype(PTHREAD_CANCEL_ASYNCHRONOUS, NULL);
-	while (holder_lock(holder, &LIST_ITEM(holder->ranges.next, struct range, link)->lock, 1) == -EINTR)
-		continue;
-	return NULL;
-}
-
-/* Polling would leave the lock free for milliseconds. */
-static int queue(struct holder *holder)
-{
-	unsigned count = 0;
-	LIST_EACH (link, &all_holders)
-		count += LIST_ITEM(link, struct holder, by_server)->is_queued != 0;
-	holder->is_queued = count < MAX_QUEUED && pthread_create(&holder->waiter, NULL, wait_for_lock, holder) == 0;
-	return holder->is_queued ? 0 : -ENOLCK;
-}
-
 static int add(struct node *node, enum holder_kind kind, const struct homefs_mapped_lock *wanted,
                const struct fuse_file_lock *lock)
 {
@@ -70,9 +48,7 @@ static int add(struct node *node, enum holder_kind kind, const struct homefs_map
 	holder->is_mapped = holder->is_open_file = 1;
 	holder->is_shared = (uint8_t)is_borrowed;
 	ranges_set(&holder->ranges, *lock);
-	int result = is_borrowed ? 0 : holder_lock(holder, lock, 0);
-	if (result == -EAGAIN && wanted->is_queued)
-		result = queue(holder);
+	int result = is_borrowed ? 0 : holder_lock(holder, lock);
 	if (result < 0)
 		holder_drop(node, holder);
 	return result;
@@ -92,19 +68,6 @@ int mapped_locks_take(struct node *node, const struct homefs_mapped_lock *wanted
 			return 0;
 	}
 	return add(node, kind, wanted, &lock);
-}
-
-int mapped_locks_are_queued(uint32_t job)
-{
-	LIST_EACH (link, &all_holders) {
-		struct holder *holder = LIST_ITEM(link, struct holder, by_server);
-		if (holder->job != job || !holder->is_queued)
-			continue;
-		if (pthread_tryjoin_np(holder->waiter, NULL) != 0)
-			return 1;
-		holder->is_queued = 0;
-	}
-	return 0;
 }
 
 /* Whether it is an open file of the holder's job that does not keep the holder's locks. */

@@ -1,4 +1,4 @@
-/* The locks that a restored job holds only through its mappings. See "Locks" in docs/internals/files.md. */
+/* The locks that a restored job holds only through its mappings. See docs/internals/locks.md. */
 #ifndef HOMEFS_MAPPED_LOCKS_H
 #define HOMEFS_MAPPED_LOCKS_H
 
@@ -8,9 +8,6 @@
 
 /* It can be repeated. `shim` is the caller's PID. Returns 0 or a negative errno. */
 int mapped_locks_take(struct node *node, const struct homefs_mapped_lock *wanted, uint32_t shim);
-
-/* Whether the server still waits for one of the job's locks. */
-int mapped_locks_are_queued(uint32_t job);
 
 /* Whether the job has a mapping of the file that does not keep the holder's locks. */
 int mapped_locks_have_other_mapping(const struct node *node, const struct holder *holder, uint32_t shim);

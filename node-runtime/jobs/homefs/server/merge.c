@@ -6,6 +6,7 @@
 #include "merge.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <string.h>
@@ -16,13 +17,15 @@
 #include "../extents.h"
 #include "../page-changes.h"
 #include "native/homefs-calls.h"
+#include "notes.h"
 
 /* An array of small numbers has hundreds of runs in a page. Beyond this many, a mapping is cheaper than pwrite(2). */
 enum { MAX_WRITTEN_RUNS = 4 };
 
 struct target {
 	int fd;
-	const struct lmdb_write *database;
+	/* NULL unless the file has another writer. See merge_changes. */
+	int *has_used_mutex;
 	/* The range of the request, from the start of its first page. */
 	uint64_t start, end;
 	/* It is NULL until a page needs it, and MAP_FAILED if the range cannot be mapped. */
@@ -133,18 +136,54 @@ int merge_read_page(int fd, uint64_t offset, uint8_t page[PAGE_BYTES])
 	return length < 0 ? -length : 0;
 }
 
+static int is_changed(const struct page_change *change, size_t at)
+{
+	return change->mask[at / 8] >> at % 8 & 1;
+}
+
+/*
+ * Guesses whether the host has used a mutex of glibc with PTHREAD_PROCESS_SHARED that is free at home. Either it holds
+ * the mutex now, or it has left nothing but a dirty page.
+ */
+static int shows_used_mutex(const struct page_change *change, const uint8_t page[PAGE_BYTES])
+{
+	enum { USERS_AT = 12, KIND_AT = 16, MUTEX_BYTES = 40, SHARED = 0x80, TYPE_AND_ROBUST = 0x13 };
+	static const uint8_t zeros[MUTEX_BYTES];
+	int is_unchanged = find_bit(change, 0, 1) >= change->length;
+	for (size_t at = 0; at + MUTEX_BYTES <= PAGE_BYTES; at += 8) {
+		int is_free = (page[at + KIND_AT] & ~TYPE_AND_ROBUST) == SHARED &&
+		              memcmp(page + at, zeros, KIND_AT) == 0 &&
+		              memcmp(page + at + KIND_AT + 1, zeros, MUTEX_BYTES - KIND_AT - 1) == 0;
+		if (is_free &&
+		    (is_unchanged || (is_changed(change, at + USERS_AT) && change->bytes[at + USERS_AT] == 1 &&
+		                      change->mask[at / 8] != 0 && change->mask[(at + KIND_AT) / 8] == 0)))
+			return 1;
+	}
+	return 0;
+}
+
 /* Reads the next change and gives it its mask. Returns 0 or an errno. */
-static int take_change(int fd, struct page_change *change, const uint8_t **data, const uint8_t *end)
+static int take_change(const struct target *target, struct page_change *change, const uint8_t **data,
+                       const uint8_t *end)
 {
 	uint8_t page[PAGE_BYTES];
+	const uint8_t *old = page + change->offset % PAGE_BYTES;
 	uint64_t hash;
 	int kind = page_change_decode(change, &hash, data, end);
-	if (kind != CHANGE_HASHED)
+	if (kind < 0 || (kind == CHANGE_NONE && target->has_used_mutex == NULL))
 		return kind < 0 ? EINVAL : 0;
-	int error = merge_read_page(fd, change->offset, page);
-	if (error != 0 || !page_change_compare(change, page + change->offset % PAGE_BYTES))
+	int error = merge_read_page(target->fd, change->offset, page);
+	if (error != 0)
 		return error;
-	return extents_hash(page, PAGE_BYTES) == hash ? 0 : HOMEFS_PAGE_CONFLICT;
+	if (kind == CHANGE_HASHED)
+		return !page_change_compare(change, old) || extents_hash(page, PAGE_BYTES) == hash
+		               ? 0
+		               : HOMEFS_PAGE_CONFLICT;
+	if (target->has_used_mutex != NULL && old == page)
+		*target->has_used_mutex |= shows_used_mutex(change, page);
+	return kind == CHANGE_NONE || hash == 0 || page_change_hash_replaced(change, old) == hash
+	               ? 0
+	               : HOMEFS_PAGE_CONFLICT;
 }
 
 static int merge_pages(struct target *target, uint64_t offset, const uint8_t *data, const uint8_t *end)
@@ -153,9 +192,7 @@ static int merge_pages(struct target *target, uint64_t offset, const uint8_t *da
 	for (struct page_change change = { .offset = offset }; change.offset < target->end;
 	     change.offset += change.length) {
 		change.length = length_in_page(change.offset, target->end);
-		int error = take_change(target->fd, &change, &data, end);
-		if (error == 0)
-			lmdb_protect_mutex(target->database, &change);
+		int error = take_change(target, &change, &data, end);
 		if (error == 0 && find_bit(&change, 0, 1) < change.length) {
 			error = write_last(target, 0);
 			target->last = change;
@@ -172,16 +209,34 @@ static int merge_pages(struct target *target, uint64_t offset, const uint8_t *da
 	return error != 0 ? error : conflict;
 }
 
-int merge_changes(int fd, const struct fuse_write_in *in, const uint8_t *data, size_t length,
-                  const struct lmdb_write *database)
+/*
+ * The user's other servers must not write to the file between the check of a page and its change. If the file is on
+ * homefs itself, the change may wait for the server below, whose file has the same inode number.
+ */
+static void lock_file(const struct identity *file, short type)
 {
+	static int locks = -1;
+	uint64_t key = file->inode + (uint64_t)file->device * 0x9e3779b1;
+	struct flock range = { .l_type = type, .l_start = (off_t)(key & INT32_MAX), .l_len = 1 };
+	if (locks < 0)
+		locks = notes_open_file("merges", O_RDWR);
+	while (fcntl(locks, F_OFD_SETLKW, &range) < 0 && errno == EINTR)
+		continue;
+}
+
+int merge_changes(const struct handle *handle, const struct request *request, int *has_used_mutex)
+{
+	const struct fuse_write_in *in = request->body;
+	const uint8_t *data = (const uint8_t *)request->data;
 	if (in->size > MAX_WRITE || in->offset > (uint64_t)INT64_MAX - in->size)
 		return EINVAL;
-	struct target target = { .fd = fd,
-		                 .database = database,
+	struct target target = { .fd = handle->fd,
 		                 .start = in->offset - in->offset % PAGE_BYTES,
 		                 .end = in->offset + in->size };
-	int error = merge_pages(&target, in->offset, data, data + length);
+	target.has_used_mutex = has_used_mutex;
+	lock_file(&handle->node->identity, F_WRLCK);
+	int error = merge_pages(&target, in->offset, data, data + request->data_length);
+	lock_file(&handle->node->identity, F_UNLCK);
 	if (target.mapping != NULL && target.mapping != MAP_FAILED)
 		munmap(target.mapping, (size_t)(target.end - target.start));
 	return error;

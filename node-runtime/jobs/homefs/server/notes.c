@@ -55,16 +55,27 @@ static void append(uint32_t job, const char *kind, const char *bytes, size_t len
 	close(fd);
 }
 
+void note_mark(uint32_t job)
+{
+	append(job, "", "", 0);
+}
+
 void note_add(uint32_t job, const char *kind, const char *path)
 {
 	append(job, kind, path, strlen(path) + 1);
-	append(job, "", "", 0);
+	note_mark(job);
 }
 
 void note_failure(uint32_t job, const char *kind, const char *path)
 {
 	append(job, kind, path, strlen(path) + 1);
 	append(job, "", "!", 1);
+}
+
+void notes_remove(uint32_t job, const char *kind)
+{
+	char name[NAME_BYTES];
+	unlinkat(notes_directory, name_of(job, kind, name), 0);
 }
 
 int notes_include(uint32_t job, const char *kind)
@@ -77,4 +88,10 @@ int notes_include(uint32_t job, const char *kind)
 int notes_fail(uint32_t job)
 {
 	return notes_include(job, "");
+}
+
+int notes_exist(uint32_t job)
+{
+	char name[NAME_BYTES];
+	return faccessat(notes_directory, name_of(job, "", name), F_OK, 0) == 0;
 }

@@ -13,11 +13,17 @@ void notes_open(const char *path, const struct account *account);
 /* Adds the path to the job's notes of this kind. A job must not succeed because a note is lost, so that is fatal. */
 void note_add(uint32_t job, const char *kind, const char *path);
 
-/* The same for a note that fails the job. */
+/* Keeps the job from running a next command, as any note does. */
+void note_mark(uint32_t job);
+
+/* Like note_add, for a note that fails the job. */
 void note_failure(uint32_t job, const char *kind, const char *path);
+
+void notes_remove(uint32_t job, const char *kind);
 
 int notes_include(uint32_t job, const char *kind);
 int notes_fail(uint32_t job);
+int notes_exist(uint32_t job);
 
 /* Opens or creates a file in the directory, whatever the umask is. Returns -1 with errno. */
 int notes_open_file(const char *name, int flags);

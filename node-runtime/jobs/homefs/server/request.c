@@ -32,3 +32,11 @@ void reply(const struct ticket *ticket, struct node *subject, int result, const 
 	else
 		wire_send(frame, &head, sizeof head, data, length);
 }
+
+void send_rights(struct node *node)
+{
+	struct frame frame = { .type = FRAME_RIGHTS, .volume = node->volume, .node = node->slot };
+	frame.rights = cache_rights(node);
+	cache_on_reply(node);
+	wire_send(frame, NULL, 0, NULL, 0);
+}

@@ -46,6 +46,9 @@ typedef int operation(struct request *request);
 /* `result` is a length or a negative errno. `subject` may be NULL. */
 void reply(const struct ticket *ticket, struct node *subject, int result, const void *data);
 
+/* Precedes a reply that describes this node beside its subject. */
+void send_rights(struct node *node);
+
 /* Turns the return value of a system call into the result of an operation. */
 int checked(long value);
 

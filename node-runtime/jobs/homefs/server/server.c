@@ -5,12 +5,13 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "../control.h"
+#include "../originals.h"
 #include "../process.h"
+#include "../stand-ins.h"
 #include "blocks/block-replies.h"
 #include "cache/barrier.h"
 #include "cache/changes.h"
@@ -29,6 +30,7 @@
 #include "loans.h"
 #include "locks.h"
 #include "native/clock.h"
+#include "native/undo/undo-file.h"
 #include "traffic.h"
 #include "unreached/claims.h"
 #include "unreached/probes.h"
@@ -48,6 +50,8 @@ enum {
 	POLL_CONTROL,
 	POLL_MOUNTS,
 	POLL_PROBES,
+	POLL_ORIGINALS,
+	POLL_STAND_INS,
 	POLL_COUNT,
 };
 
@@ -93,8 +97,10 @@ static int rest(void)
 {
 	int error = rest_begin();
 
-	if (error == 0)
+	if (error == 0) {
 		job_records_forget_all();
+		originals_forget_all();
+	}
 	return error;
 }
 
@@ -123,11 +129,7 @@ static int obey(const struct control_message *message, int *fd)
 
 void server_raise_limit(void)
 {
-	struct rlimit limit = { MAX_DESCRIPTORS, MAX_DESCRIPTORS };
-	if (setrlimit(RLIMIT_NOFILE, &limit) == 0 || getrlimit(RLIMIT_NOFILE, &limit) < 0)
-		return;
-	limit.rlim_cur = limit.rlim_max;
-	setrlimit(RLIMIT_NOFILE, &limit);
+	raise_descriptor_limit(MAX_DESCRIPTORS);
 }
 
 void server_start(int caches)
@@ -142,6 +144,8 @@ void server_start(int caches)
 static int run_due_work(void)
 {
 	long timeout_ms = earlier(locks_retry(), earlier(probes_collect(), claims_check_if_due()));
+	timeout_ms = earlier(timeout_ms, earlier(originals_check_if_due(), stand_ins_check_if_due()));
+	timeout_ms = earlier(timeout_ms, undo_files_run_due());
 	if (is_resting)
 		return (int)timeout_ms;
 	barrier_update_mounts();
@@ -162,6 +166,8 @@ void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host,
 		[POLL_WRITERS] = { other_writers_fd, POLLIN, 0 },
 		[POLL_WORKERS] = { workers_start(), POLLIN, 0 },
 		[POLL_CONTROL] = { control_listen(FD_PATH((int)server_port), obey), POLLIN, 0 },
+		[POLL_ORIGINALS] = { originals_start(), POLLIN, 0 },
+		[POLL_STAND_INS] = { stand_ins_start(), POLLIN, 0 },
 	};
 	announce(server_port);
 	block_replies_wake();
@@ -182,6 +188,10 @@ void server_run(const struct sockaddr_in6 *address, const struct in6_addr *host,
 			covered_reload();
 			barrier_update_mounts();
 		}
+		if (fds[POLL_ORIGINALS].revents != 0)
+			originals_collect();
+		if (fds[POLL_STAND_INS].revents != 0)
+			stand_ins_collect();
 		if (fds[POLL_CHANGES].revents != 0)
 			changes_read(NULL);
 		if (fds[POLL_WRITERS].revents != 0)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "../buffers.h"
 #include "../process.h"
 #include "../thread-queue.h"
 #include "cache/lifetimes.h"
@@ -55,6 +56,6 @@ void workers_collect(void)
 		work->finish(work, work->result);
 		pending_bytes -= BASE_BYTES + work->bytes;
 		node_release(work->node);
-		free(work);
+		buffer_free(work);
 	}
 }

@@ -15,9 +15,10 @@
 #include "cache/programs.h"
 #include "cache/rechecks.h"
 #include "fence.h"
+#include "holders.h"
 #include "job-records.h"
-#include "lmdb.h"
 #include "merge.h"
+#include "notes.h"
 #include "workers.h"
 
 /* A longer copy would keep a thread from the other requests. The caller continues after a short one. */
@@ -135,11 +136,10 @@ int writes_store(struct request *request)
 {
 	const struct fuse_write_in *in = request->body;
 	struct handle *handle = handle_of(request->node, in->fh);
-	struct lmdb_write database;
 	if (handle == NULL || in->size > request->data_length)
 		return -EBADF;
 	int error = fence_check_write(request, handle), is_late = request->ticket.flags & FLAG_ANSWERED;
-	if (error != 0 || (error = lmdb_begin_write(&database, handle)) != 0) {
+	if (error != 0) {
 		undo_on_host(request->node, in);
 		/* Nothing is written after a gap, so the handle keeps its error. */
 		if (handle->error == 0)
@@ -151,10 +151,6 @@ int writes_store(struct request *request)
 	note_written(request->node, in->offset + in->size);
 	if (error != 0)
 		undo_on_host(request->node, in);
-	if (lmdb_end_write(&database, in->offset, 0) != 0) {
-		report_unsaved(request, handle, HOMEFS_DATABASE_CONFLICT);
-		return -handle->error;
-	}
 	if (error != 0 && is_late)
 		report_unsaved(request, handle, error);
 	if (error != 0 && (is_late || done == 0))
@@ -163,31 +159,42 @@ int writes_store(struct request *request)
 	return sizeof(struct fuse_write_out);
 }
 
+/* Returns 0 or an errno. A mutex fails its jobs by a note, because a fence could stop them halfway through a change. */
+static int merge(const struct handle *handle, const struct request *request)
+{
+	char path[PATH_MAX];
+	struct node *node = handle->node;
+	int has_used_mutex = 0;
+	node->has_other_writer |= local_version_of(handle->fd) != node->own_version;
+	int is_shared = node->has_other_writer && !holders_have_database(node);
+	int error = merge_changes(handle, request, is_shared ? &has_used_mutex : NULL);
+	for (struct handle *each = NULL; has_used_mutex && (each = handles_next_mappable(node, each)) != NULL;) {
+		job_records_path(node->volume, node->fd, path, sizeof path);
+		note_failure(each->job, "mutex", path);
+	}
+	return error;
+}
+
 int writes_merge(struct request *request)
 {
 	const struct fuse_write_in *in = request->body;
 	struct node *node = request->node;
 	struct handle *handle = handle_of(node, in->fh);
-	struct lmdb_write database = { 0 };
 	if (handle == NULL)
 		return -EBADF;
 	int error = fence_check_writeback(node);
 	/* The kernel may use a killed job's handle for the pages of any job. */
 	if (error == 0)
 		error = set_appending(handle, 0) < 0 ? errno : handle->is_killed ? 0 : handle->error;
-	if (error == 0)
-		error = lmdb_begin_write(&database, handle);
 	int was_current = rechecks_would_keep(node);
 	if (error == 0)
-		error = merge_changes(handle->fd, in, (const uint8_t *)request->data, request->data_length, &database);
+		error = merge(handle, request);
 	cache_on_write(node, in->offset + in->size);
 	changes_read(node);
 	if (was_current)
 		rechecks_accept(node);
 	if (host_caches)
 		rechecks_add_after_own_write(node);
-	if (error == 0)
-		error = lmdb_end_write(&database, in->offset, 1);
 	*(struct fuse_write_out *)request->out = (struct fuse_write_out){ .size = in->size };
 	if (error == 0)
 		return sizeof(struct fuse_write_out);

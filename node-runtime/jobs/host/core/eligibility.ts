@@ -14,7 +14,6 @@ export interface ResourceTraits {
   /** Set for a unix socket whose peer is outside the job: the peer's path, or empty if it has none. */
   readonly peer?: string;
   /** Set if it has a flock that holds only on this machine. */
-  readonly hasLocalLock?: boolean;
 }
 
 /** The properties of a task that decide whether its guest can migrate. */
@@ -56,9 +55,6 @@ function taskObstacles(task: TaskTraits, host: string): Obstacle[] {
       ? [obstacle('deleted-directory', { path: withoutDeletedSuffix(task.cwd) })]
       : []),
     ...task.held.flatMap(resourceObstacle),
-    ...task.held.flatMap(({ target, hasLocalLock }) =>
-      hasLocalLock === true ? [obstacle('directory-lock', { path: target })] : [],
-    ),
     ...walObstacles(task.held.map(({ target }) => target)),
     ...task.refused,
   ];

@@ -31,7 +31,6 @@ const STEPS = {
   prepare: { begins: ['reserved'], done: ['receiving'] },
   receive: { begins: ['receiving'] },
   restore: { begins: ['receiving', 'restoring'], done: ['prepared'] },
-  lock: { begins: ['restoring'], done: ['prepared'] },
   go: { begins: ['prepared'], done: ['running'] },
 } as const satisfies Record<string, StepRule>;
 
@@ -42,7 +41,7 @@ export const ARRIVING_STATES: readonly string[] = ['reserved', 'receiving', 'sta
 
 /** The first record of a guest. */
 export function reservedRecord(ref: GuestRef, want: Reservation): GuestRecord {
-  return { ref, token: want.token, want, images: false, unlocked: false, stopped: [], state: 'reserved' };
+  return { ref, token: want.token, want, images: false, stopped: [], state: 'reserved' };
 }
 
 /**

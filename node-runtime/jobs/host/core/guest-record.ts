@@ -37,8 +37,8 @@ export const decodeGuestRecord = object({
   dump: optional(decodeDumpRecord),
   /** True if complete images are here, either dumped or received. */
   images: boolean,
-  /** True if the source has released the job's locks. */
-  unlocked: boolean,
+  /** Only the records of earlier releases have it. */
+  unlocked: optional(boolean),
   /** The host PIDs of the tasks that were already stopped before the migration. */
   stopped: list(integer(1)),
   /** The tokens of the most recent signals, so that a retried request is not delivered twice. */

@@ -54,7 +54,13 @@ export class HostRequestGuard {
         if (closed !== undefined) throw new PlumpError('PLUMP_REFUSED', closed);
         return action();
       });
-    const reserve: HostOps['reserve'] = (ref, want) => ifAccepting(ref, () => ops.reserve(ref, want));
+    // A reservation may wait for its address, and its discard may come meanwhile.
+    const reserve: HostOps['reserve'] = async (ref, want) => {
+      await ifAccepting(ref, () => ops.reserve(ref, want));
+      if (!this.gone(ref)) return;
+      await ops.discard(ref);
+      throw discardedError(ref);
+    };
     return {
       reserve,
       start: async (ref, spec, token, want) => {
@@ -71,9 +77,7 @@ export class HostRequestGuard {
       quiet: (ref, move) => ifNotAborted(ref, move, () => ops.quiet(ref, move)),
       dump: (ref, to) => ifNotAborted(ref, to.generation, () => ops.dump(ref, to)),
       send: (ref, to) => ifNotAborted(ref, to.generation, () => ops.send(ref, to)),
-      unlock: (ref, move) => ifNotAborted(ref, move, () => ops.unlock(ref, move)),
       restore: (ref, ...rest) => ifAccepting(ref, () => ops.restore(ref, ...rest)),
-      prepared: (ref) => ifNotDiscarded(ref, () => ops.prepared(ref)),
       go: (ref) => ifNotDiscarded(ref, () => ops.go(ref)),
       signal: (ref, ...rest) => ifNotDiscarded(ref, () => ops.signal(ref, ...rest)),
       nice: (ref, nice) => ifNotDiscarded(ref, () => ops.nice(ref, nice)),

@@ -3,10 +3,7 @@ import type { Extra, JobSpec } from '../../../common/model/job/job-spec.ts';
 import { variablesAtLaunch } from '../../../common/model/job/slurm-launch.ts';
 import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 
-/** The mount point of `run --scratch`. */
-export const SCRATCH_DIRECTORY = '/dev/scratch';
-/** It is in the job's private /dev/shm, so it migrates with the job. */
-const RUNTIME_DIRECTORY = '/dev/shm/runtime';
+const { RUNTIME_DIRECTORY, SCRATCH_DIRECTORY } = C_CONSTANTS;
 /** The port that stands for the ssh-agent in a `forward` record. */
 const SSH_AGENT_PORT = 0;
 

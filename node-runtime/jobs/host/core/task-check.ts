@@ -32,6 +32,8 @@ export interface Expected {
   readonly dump: DumpRecord;
   /** `net:[INODE]` of the network namespace that was created for the job. */
   readonly net: string;
+  /** Its tasks have inherited the filter for locks of directories, which does not count as their own. */
+  readonly hasLockFilter: boolean;
   /** The host's own namespaces. */
   readonly host: Readonly<Record<string, string>>;
   /** The mounts that the job must have or, if optional, may have. */
@@ -75,9 +77,9 @@ export function checkRestored(
 }
 
 /** Checks the credentials of threads. Each thread has its own, which can differ from those of its process. */
-export function checkThreads(threads: readonly RestoredThread[], { user }: JobSpec): string[] {
+export function checkThreads(threads: readonly RestoredThread[], expected: Expected): string[] {
   return threads.flatMap((thread) =>
-    credentialProblems(thread, user).map((problem) => `thread ${thread.pid} ${problem}`),
+    credentialProblems(thread, expected).map((problem) => `thread ${thread.pid} ${problem}`),
   );
 }
 
@@ -96,15 +98,15 @@ export function replacedFiles({ files, tasks }: DumpRecord, restored: readonly H
   return restored.filter(isOther).map(({ path }) => `${textOf(path)} was replaced by another file`);
 }
 
-function privilegeProblems(task: RestoredTask, { spec: { user } }: Expected): string[] {
+function privilegeProblems(task: RestoredTask, expected: Expected): string[] {
   return [
-    ...credentialProblems(task, user),
+    ...credentialProblems(task, expected),
     ...(task.oomProtected ? ['is protected from the OOM killer'] : []),
     ...(task.realTime ? ['may use real-time scheduling'] : []),
   ];
 }
 
-function credentialProblems(task: RestoredThread, user: JobSpec['user']): string[] {
+function credentialProblems(task: RestoredThread, { spec: { user }, hasLockFilter }: Expected): string[] {
   const sorted = (ids: readonly number[]) => [...new Set(ids)].toSorted((a, b) => a - b).join();
   return [
     ...(task.uids.every((id) => id === user.uid) ? [] : [`has uid ${task.uids.join()}`]),
@@ -112,7 +114,7 @@ function credentialProblems(task: RestoredThread, user: JobSpec['user']): string
     ...(sorted(task.groups) === sorted(user.groups) ? [] : [`has groups ${task.groups.join()}`]),
     ...(task.noNewPrivileges ? [] : ['may gain privileges']),
     ...(task.capabilities.every((set) => NO_CAPABILITIES.test(set)) ? [] : ['has capabilities']),
-    ...(task.filtered ? [] : ['has no seccomp filter']),
+    ...(task.filters > Number(hasLockFilter) ? [] : ['has no seccomp filter']),
   ];
 }
 

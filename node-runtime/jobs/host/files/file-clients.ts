@@ -24,6 +24,8 @@ import { clientDirectory } from '../core/job-mounts.ts';
 
 export interface FileClientsDeps {
   readonly namespace: Pick<NetworkNamespace, 'run'>;
+  /** The parent directory of the guests' cgroups. */
+  readonly cgroups: string;
   hasGuestsOf(home: string): boolean;
   /** Returns the time since a member was last heard, or Infinity if it has left or rebooted. */
   silentMs(member: string): number;
@@ -101,7 +103,7 @@ export class FileClients implements AsyncDisposable {
   }
 
   async #start(directory: string, home: string, { port, token }: FileAccess, uid: number): Promise<void> {
-    const { namespace, log } = this.#deps;
+    const { namespace, log, cgroups } = this.#deps;
     if (this.#isRunning(directory)) return;
     if (this.#clients.size >= MAX_CLIENTS) throw new Error(`this host has the files of ${MAX_CLIENTS} users mounted`);
     mkdirSync(directory, { recursive: true });
@@ -112,7 +114,7 @@ export class FileClients implements AsyncDisposable {
       saveState(`${directory}/client.json`, { home, process });
       this.#clients.set(directory, { home, process });
     };
-    const args = ['connect', home, `${port}`, `${uid}`, directory];
+    const args = ['connect', home, `${port}`, `${uid}`, directory, cgroups];
     await startHomefs({ namespace, args, token, log, record });
   }
 

@@ -2,10 +2,9 @@
 import { sleep } from '../../../common/base/clock.ts';
 import { PlumpError } from '../../../common/base/errors.ts';
 import { runShim } from '../../../system/linux/process/shim.ts';
-import type { DumpRecord } from '../../../common/model/job/guest.ts';
+import { decodeLocks, type DumpRecord } from '../../../common/model/job/guest.ts';
 import { clientDirectory } from '../core/job-mounts.ts';
 import type { Guest } from '../guest.ts';
-import { parseLocks } from './guest-locks.ts';
 
 const FLUSH_TIMEOUT_MS = 60_000;
 /** The timeout for a job that is being killed. It is short because home may be silent or may have fenced this host. */
@@ -25,7 +24,11 @@ export async function flushGuest(
   if (status !== 0)
     throw new PlumpError('PLUMP_REFUSED', `the job cannot leave its host: ${err.trim() || 'its home does not answer'}`);
   const [line = '', errno, path = ''] = /^unsaved (\d+) ([^\n]*)/.exec(out) ?? [];
-  const homeLocks = parseLocks(out.slice(line.length));
+  const lines = out.slice(line.length).split('\n').filter(Boolean);
+  const homeLocks = decodeLocks(
+    lines.map((each): unknown => JSON.parse(each)),
+    'shim',
+  );
   return { homeLocks, ...(errno !== undefined && { unsaved: { errno: Number(errno), path } }) };
 }
 

@@ -1,5 +1,6 @@
 // Adapts a guest to an unlike CPU: the source scans and patches it, and the target writes its vector registers.
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
+import { coreImages } from '../../../system/criu/core-images.ts';
 import { type ThreadState, threadStateIn } from '../../../system/criu/wire/thread-state.ts';
 import type { ShimRecord } from '../../../system/linux/process/shim.ts';
 import { readTask } from '../../../system/linux/process/task-facts.ts';
@@ -54,6 +55,5 @@ export async function writeVectorRegisters(guest: Guest): Promise<void> {
 
 /** By thread ID inside the job. */
 function threadStates({ paths }: Guest): Map<number, ThreadState> {
-  const ids = readdirSync(paths.images).flatMap((name) => /^core-(\d+)\.img$/.exec(name)?.[1] ?? []);
-  return new Map(ids.map((id) => [Number(id), threadStateIn(readFileSync(`${paths.images}/core-${id}.img`))]));
+  return new Map([...coreImages(paths.images)].map(([id, file]) => [id, threadStateIn(readFileSync(file))]));
 }

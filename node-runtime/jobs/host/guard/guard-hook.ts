@@ -7,6 +7,7 @@ import type { Guest } from '../guest.ts';
 import type { CompleteDump, GuestHook } from '../guest-hook.ts';
 import { tasksOf, untilStopped } from '../tasks/guest-tasks.ts';
 import { adaptGuest, smallSignalStack, writeVectorRegisters } from './adapt-guest.ts';
+import { watchContainers } from './containers.ts';
 import { releaseGuard, runGuard, startGuardForLaunch } from './guard.ts';
 import { guardOf } from './guard-state.ts';
 
@@ -39,6 +40,7 @@ function checkAdapted(to: ImageTarget, refusal: string | undefined): boolean {
 /** The previous agent may have started the guard already. */
 async function continueGuarded(guest: Guest, programs: readonly TaskStatus[]): Promise<void> {
   const pids = programs.map(({ hostPid }) => String(hostPid));
+  watchContainers(guest);
   if (guardOf(guest) === undefined) await runGuard(guest, ['continue', ...pids], []);
   for (const { pid, hostPid } of tasksOf(guest)) if (pid === 1) process.kill(hostPid, 'SIGCONT');
 }

@@ -7,6 +7,7 @@ import { runShim, type ShimRecord } from '../../../system/linux/process/shim.ts'
 import { SCANS_FOLDER } from '../../../common/model/job/guest-paths.ts';
 import { guardingIn, guardRecords } from '../core/guard-request.ts';
 import { displayable } from '../tasks/displayable.ts';
+import { watchContainers } from './containers.ts';
 import { guardOf, killGuard, signalGuard } from './guard-state.ts';
 import type { Guest } from '../guest.ts';
 
@@ -35,6 +36,7 @@ export async function runGuard(guest: Guest, args: readonly string[], more: read
 /** Starts the guard of a new job, and returns the records that make the shim wait for it. */
 export async function startGuardForLaunch(guest: Guest): Promise<ShimRecord[]> {
   if (guest.spec.guard === undefined) return [];
+  watchContainers(guest);
   killGuard(guest);
   await releaseGuard(guest);
   await runGuard(guest, ['launch'], [['socket', `${guest.paths.dev}/.plumpos/guard`]]);

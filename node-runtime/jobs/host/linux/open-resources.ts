@@ -4,12 +4,7 @@ import { parseMappings } from '../../../system/linux/process/mappings.ts';
 import { readText } from '../../../system/linux/files/read-text.ts';
 import { readDescriptor, readDescriptors, readOwnPaths } from '../../../system/linux/process/task-facts.ts';
 import { isSharedWritable } from '../../../common/model/job/mapping.ts';
-import {
-  readFileSystemType,
-  readSocketProtocol,
-  readTaskTextLater,
-  statLinkedFile,
-} from '../../../system/linux/process/task-files.ts';
+import { readFileSystemType, readSocketProtocol, readTaskTextLater } from '../../../system/linux/process/task-files.ts';
 
 /** A resource that a task has open or mapped. */
 export interface OpenResource {
@@ -23,8 +18,6 @@ export interface OpenResource {
   readonly protocol?: string;
   /** Set if it is on none of the mounts that the task sees. */
   readonly elsewhere?: 'mqueue' | 'outside';
-  /** Set if it has a flock that holds only on this machine. */
-  readonly hasLocalLock?: boolean;
 }
 
 const O_PATH = 0o10000000;
@@ -32,7 +25,6 @@ const MODES = ['r', 'w', 'rw', 'rw'];
 /** How often a descriptor is read again before it is reported as opened outside the job. */
 const CONFIRMATION_READS = 20;
 const MAX_PAUSE_MS = 3;
-const FUSE_MAGIC = 0x6573_5546;
 const MQUEUE_MAGIC = 0x1980_0202;
 /** Unnamed files on the kernel's internal mounts. CRIU does not treat them as files. */
 const KERNEL_INTERNAL = /^\/(memfd:|dev\/zero|SYSV|secretmem|anon_hugepage|\[aio\])/;
@@ -67,24 +59,16 @@ async function describeDescriptor(
 ): Promise<OpenResource> {
   const link = `fd/${fd}`;
   if (target.startsWith('socket:')) return { target, fd, modes: '', ...socketKind(pid, fd) };
-  const { flags, mount, hasFlock } = descriptorInfo(pid, fd);
+  const { flags, mount } = descriptorInfo(pid, fd);
   const modes = (flags & O_PATH) === 0 ? (MODES[flags & 3] ?? '') : '';
   const isFile = target.startsWith('/') && !KERNEL_INTERNAL.test(target);
   const known = !isFile || !(await isOutside(pid, fd, target, mount, mounts));
-  const hasLocalLock = isFile && hasFlock && (await isLocalLock(pid, link, target));
   return {
     target,
     fd,
     modes,
     ...(known ? {} : { elsewhere: await elsewhere(pid, link, target) }),
-    ...(hasLocalLock && { hasLocalLock }),
   };
-}
-
-/** FUSE does not forward the lock of a directory. A job that already uses homefs loses nothing more by moving. */
-async function isLocalLock(pid: number, link: string, target: string): Promise<boolean> {
-  if (target.startsWith('/dev/') || (await readFileSystemType(pid, link)) === FUSE_MAGIC) return false;
-  return (await statLinkedFile(pid, link))?.kind === 'directory';
 }
 
 /**
@@ -113,13 +97,12 @@ function socketKind(pid: number, fd: number): { protocol?: string } {
   return protocol === '' ? {} : { protocol };
 }
 
-function descriptorInfo(pid: number, fd: number): { flags: number; mount: number | undefined; hasFlock: boolean } {
+function descriptorInfo(pid: number, fd: number): { flags: number; mount: number | undefined } {
   const text = readText(`/proc/${pid}/fdinfo/${fd}`);
   const mount = /^mnt_id:\s+(\d+)/m.exec(text)?.[1];
   return {
     flags: Number.parseInt(/^flags:\s+(\d+)/m.exec(text)?.[1] ?? '0', 8),
     mount: mount === undefined ? undefined : Number(mount),
-    hasFlock: /^lock:.* FLOCK /m.test(text),
   };
 }
 

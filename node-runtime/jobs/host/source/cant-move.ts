@@ -26,6 +26,8 @@ import { TaskBlocked } from '../../../system/linux/process/task-reader.ts';
 export interface JobTasks {
   /** Host PIDs. */
   readonly pids: readonly number[];
+  /** The host PID of the shim, which is not PID 1 in a job that stays. */
+  readonly init?: number | undefined;
   readonly user: JobUser;
   /** The file of the job's network namespace. It is absent if the job uses its home's network. */
   readonly namespaceFile?: string;
@@ -56,6 +58,7 @@ async function inspectGuest(guest: Guest, isDumped: boolean): Promise<Obstacle[]
   const { names, address, spec } = guest;
   const ofTasks = await findMigrationObstacles({
     pids: guest.cgroup.pids(),
+    init: guest.record.pid,
     user: spec.user,
     guard: guardOf(guest)?.pid,
     criu: guest.context.criuVersion(),
@@ -72,11 +75,13 @@ export async function findMigrationObstacles(tasks: JobTasks): Promise<Obstacle[
     const read = readTask(pid);
     if (read === undefined) return [];
     const task = read.tracer === tasks.guard ? { ...read, tracer: 0 } : read;
-    return [{ task, pid, resources: await readOpenResources(pid) }];
+    // The shim closes its mount of the message queues in the `quiet` step.
+    const counts = ({ elsewhere }: OpenResource) => pid !== tasks.init || elsewhere !== 'mqueue';
+    return [{ task, pid, resources: (await readOpenResources(pid)).filter(counts) }];
   });
   const holders = found.flat();
   const running = tasks.isDumped === true ? [] : holders;
-  const peers = await peersOutside(running, tasks.namespaceFile);
+  const peers = await peersOutside(running, tasks);
   const refused = await refusals(running, tasks);
   const traits = await mapTasks(holders, async ({ task, pid, resources }) => {
     const calls = tasks.isDumped === true ? [] : await findBatchCalls(pid);
@@ -98,9 +103,9 @@ export async function findMigrationObstacles(tasks: JobTasks): Promise<Obstacle[
  */
 async function peersOutside(
   holders: readonly (Holder & { readonly task: TaskStatus })[],
-  namespaceFile: string | undefined,
+  { namespaceFile, init }: JobTasks,
 ): Promise<ReadonlyMap<string, string>> {
-  const programs = holders.filter(({ task }) => task.pid !== 1);
+  const programs = holders.filter(({ task }) => task.pid !== 1 && task.hostPid !== init);
   const inodes = programs.flatMap(unixSockets);
   if (namespaceFile === undefined || inodes.length === 0) return new Map();
   const found = [...(await outsidePeers(namespaceFile, inodes, new Set(holders.flatMap(unixSockets))))];

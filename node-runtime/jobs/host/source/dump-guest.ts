@@ -166,9 +166,9 @@ async function restopWithSigstop(guest: Guest, isChosen: (task: TaskStatus) => b
 async function recordOf(guest: Guest, memoryBytes: number): Promise<DumpRecord> {
   const tasks = tasksOf(guest);
   const { stopped } = guest.record;
-  const { files, paths } = await listHeld(tasks, guest.spec);
+  const { files, paths } = listHeld(tasks, guest.spec);
   return {
-    quiet: { stopped: insideStopped(guest), locks: [] },
+    quiet: { stopped: insideStopped(guest) },
     bytes: imageFiles(guest).reduce((sum, file) => sum + file.size, memoryBytes),
     frozenMs: readFrozenMs(guest.paths.images),
     tasks: tasks.map((task, index) => ({

@@ -15,7 +15,7 @@ const CLOSE_TIMEOUT_MS = 10_000;
 
 /** The `quiet` step: closes the job's byte stream and disconnects its network. Only a held job is stopped. */
 export async function quiesceGuest(guest: Guest): Promise<QuiesceRecord> {
-  if (guest.life.admit('quiet') === 'done') return { stopped: insideStopped(guest), locks: [] };
+  if (guest.life.admit('quiet') === 'done') return { stopped: insideStopped(guest) };
   // A frozen shim would not answer, and CRIU cannot dump a frozen cgroup. A held guest is thawed as late as possible.
   if (!guest.restraint.isHeld) guest.restraint.thaw();
   const stopped = tasksOf(guest).flatMap((task) => (isStopped(task) ? [task.hostPid] : []));
@@ -26,7 +26,7 @@ export async function quiesceGuest(guest: Guest): Promise<QuiesceRecord> {
   await closeStream(guest.paths.socket, guest.stop.signal);
   if (guest.restraint.isHeld) await stopTasks(guest);
   await guest.disconnect();
-  return { stopped: insideStopped(guest), locks: [] };
+  return { stopped: insideStopped(guest) };
 }
 
 /** A growing job would use up the memory that its dump needs. The freeze keeps its tasks from seeing each other stop. */

@@ -1,6 +1,7 @@
 // Chooses where and how often a restore recreates a guest's deleted open files.
 import { closeSync, existsSync, openSync, readFileSync, readSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { C_CONSTANTS } from '../../../common/model/c-constants.ts';
 import { ghostNames, withMergedGhosts, withNames } from '../../../system/criu/wire/ghost-names.ts';
 import { isServed, JOB_PRIVATE_MOUNTS, mountOf } from '../../job/core/home-mounts.ts';
 import type { Guest } from '../guest.ts';
@@ -24,7 +25,8 @@ export async function relocateGhosts(guest: Pick<Guest, 'paths' | 'spec' | 'ref'
     const mount = JOB_PRIVATE_MOUNTS.some((own) => name.startsWith(`${own}/`)) ? undefined : mountOf(spec.mounts, name);
     if (mount === undefined || !isServed(mount)) continue;
     const directory = await topmostWritable(record.pid ?? 0, mount.path, name, spec.user.uid);
-    if (directory !== undefined) names.set(id, path.join(directory, `.plumpos-${ref.id}-${ref.generation}-${id}`));
+    if (directory !== undefined)
+      names.set(id, path.join(directory, `${C_CONSTANTS.RESTORED_PREFIX}${ref.id}-${ref.generation}-${id}`));
   }
   if (names.size > 0) writeFileSync(files, withNames(image, names));
 }

@@ -1,4 +1,5 @@
 // Launches a new job on this host, in the sandbox that its lane has waiting or in a new one.
+import { checkLockFilter } from '../linux/lock-filter.ts';
 import { existsSync } from 'node:fs';
 import { messageOf, PlumpError } from '../../../common/base/errors.ts';
 import { borrowsDescriptors, mayRunAway } from '../core/host-rules.ts';
@@ -16,6 +17,7 @@ export async function startGuest(guest: Guest, spec: JobSpec, token: string): Pr
   const { record, stop } = guest;
   if (token !== record.token) throw refusal(guest, "the token differs from the reservation's");
   if (!guest.atHome && !mayRunAway(spec)) throw refusal(guest, 'it may run only at its home');
+  if (!guest.atHome) checkLockFilter(spec);
   if (guest.life.admit('start') === 'done') return firstResult(guest);
   if (record.state === 'starting' && (await mayHaveRun(guest, await findLaunchedInit(guest)))) return {};
   const hasNetwork = record.state === 'reserved' && record.spec !== undefined;

@@ -1,13 +1,30 @@
 // Builds the two messages with which a lane's runner starts a job: one for the sandbox, and one for the program.
+import { hasLockFilter } from '../linux/lock-filter.ts';
 import { isHomeFile } from '../../job/core/home-mounts.ts';
 import { type ShimRecord, userRecords } from '../../../system/linux/process/shim.ts';
 import { descriptorText, environmentRecords, expectedFile, extraRecords } from '../core/job-environment.ts';
 import { borrowsDescriptors } from '../core/host-rules.ts';
-import { launchMounts, mountRecord } from '../core/job-mounts.ts';
+import { PATHS } from '../../../common/model/paths.ts';
+import { type JobMount, launchMounts, mountRecord } from '../core/job-mounts.ts';
 import type { Guest } from '../guest.ts';
 
 /** The fields of a job's specification on which its sandbox depends, unless it borrows descriptors. */
-export const SANDBOX_FIELDS = ['hostName', 'network', 'stays', 'mounts', 'files', 'user', 'scratch', 'cores'] as const;
+export const SANDBOX_FIELDS = [
+  'hostName',
+  'network',
+  'stays',
+  'hasHomePids',
+  'mounts',
+  'files',
+  'user',
+  'scratch',
+  'cores',
+] as const;
+
+function withSockets({ atHome }: Guest, mount: JobMount): JobMount {
+  const sockets = { kind: 'text', source: PATHS.inner, flags: ['nosuid', 'nodev', 'noexec'] } as const;
+  return atHome && mount.target === PATHS.inner ? { ...mount, ...sockets } : mount;
+}
 
 export function sandboxRecords(guest: Guest): ShimRecord[] {
   const { spec, paths, names, ref } = guest;
@@ -17,9 +34,11 @@ export function sandboxRecords(guest: Guest): ShimRecord[] {
     ['cgroup', guest.cgroup.directory],
     ['root', paths.root],
     ['host', spec.hostName],
+    ['lockfilter', hasLockFilter(spec) ? '1' : '0'],
+    ['homepids', spec.hasHomePids === true ? '1' : '0'],
     ['homeipc', spec.stays ? '1' : '0'],
     ...(guest.address === undefined ? [] : [['netns', names.namespace] as const]),
-    ...launchMounts(spec, paths, ref).map((mount) => ['mount', mountRecord(mount)] as const),
+    ...launchMounts(spec, paths, ref).map((mount) => ['mount', mountRecord(withSockets(guest, mount))] as const),
     ...(borrowsDescriptors(spec) ? [...Object.entries(lender), ...extraRecords(spec)] : []),
   ];
 }
@@ -29,6 +48,7 @@ export function programRecords({ spec, record }: Guest): ShimRecord[] {
   return [
     ['pid', String(spec.pid)],
     ['parent', String(spec.parent ?? 0)],
+    ['reusable', spec.isReusable === true && !spec.stays ? '1' : '0'],
     ['firstpid', String(spec.firstPid ?? 0)],
     ['umask', spec.umask.toString(8)],
     ['nice', String(spec.nice)],

@@ -1,4 +1,5 @@
 // The target's checks in the `restore` step: first the untrusted images, then the restored but still stopped tasks.
+import { hasLockFilter } from '../linux/lock-filter.ts';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { PlumpError } from '../../../common/base/errors.ts';
 import { checkImages, checkNamespaces } from '../core/image-check.ts';
@@ -45,6 +46,7 @@ export async function checkGuest(guest: Guest, spec: JobSpec, dump: DumpRecord):
     spec,
     dump,
     net: `net:[${namespaceInode(guest.names.namespace)}]`,
+    hasLockFilter: hasLockFilter(spec),
     host: readNamespaces('self'),
     mounts: expectedMounts(guest, spec),
   };
@@ -57,7 +59,7 @@ export async function checkGuest(guest: Guest, spec: JobSpec, dump: DumpRecord):
   const processes = new Set(tasks.map(({ hostPid }) => hostPid));
   const threadIds = guest.cgroup.threads().filter((thread) => !processes.has(thread));
   const threads = threadIds.flatMap((thread) => readTask(thread) ?? []);
-  const problems = [...checkRestored(tasks, mounts, expected), ...checkThreads(threads, spec), ...opened];
+  const problems = [...checkRestored(tasks, mounts, expected), ...checkThreads(threads, expected), ...opened];
   problems.push(...replacedFiles(dump, readHeldFiles(tasks, spec)));
   if (problems.length > 0)
     throw new PlumpError(

@@ -1,6 +1,6 @@
 // The target's `restore`, `lock` and `go` steps: restores a guest with CRIU, checks it and lets it run.
+import { checkLockFilter, hasLockFilter } from '../linux/lock-filter.ts';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { sleep } from '../../../common/base/clock.ts';
 import { routeConnections } from '../../job/linux/connection-routes.ts';
 import { PlumpError } from '../../../common/base/errors.ts';
 import { mayRunAway } from '../core/host-rules.ts';
@@ -21,7 +21,6 @@ import { continueTasks } from '../tasks/continue-tasks.ts';
 import { whyFailed } from '../source/dump-memory.ts';
 import type { Guest } from '../guest.ts';
 import { pinRestored, writeCpuList } from '../resources/guest-cpus.ts';
-import { waitsForLock } from '../files/guest-locks.ts';
 import { GUEST_HOOKS } from '../hooks.ts';
 import { tasksOf, untilStopped } from '../tasks/guest-tasks.ts';
 import { trialPaths } from './trial-paths.ts';
@@ -30,49 +29,30 @@ import { withMasks } from '../../../system/criu/wire/masks.ts';
 import { withoutPolledFiles } from '../../../system/criu/wire/polled-files.ts';
 
 const RESTORE_TIMEOUT_MS = 120_000;
-const POLL_INTERVAL_MS = 50;
 /** Long enough for the deputy to reconnect. */
 const FREE_DELAY_MS = 500;
 /** The job's terminal, which is the first in its private devpts. */
 const TERMINAL = '/dev/pts/0';
 
-/** The `restore` step. After `queued` the restore continues in the background; {@link preparedGuest} waits for it. */
-export async function restoreGuest(
-  guest: Guest,
-  spec: JobSpec,
-  token: string,
-  dump: DumpRecord,
-): Promise<'queued' | 'prepared'> {
+/** The `restore` step: resolves when the guest is restored, checked and stopped. */
+export async function restoreGuest(guest: Guest, spec: JobSpec, token: string, dump: DumpRecord): Promise<void> {
   const { record } = guest;
   if (token !== record.token)
     throw new PlumpError(
       'PLUMP_REFUSED',
       `cannot restore job ${guest.ref.id}: the token differs from the reservation's`,
     );
-  if (guest.life.admit('restore') === 'done') return 'prepared';
+  if (guest.life.admit('restore') === 'done') return;
   if (!guest.restoring) {
     if (!record.images)
       throw new PlumpError('PLUMP_REFUSED', `cannot restore job ${guest.ref.id}: its images have not arrived`);
     if (!mayRunAway(spec))
       throw new PlumpError('PLUMP_REFUSED', `cannot restore job ${guest.ref.id}: it may run only at its home`);
+    checkLockFilter(spec);
     guest.life.beginRestore(spec, dump);
     guest.restoring = restoreAll(guest, spec, dump);
-    guest.restoring.catch(() => {});
   }
-  const done = guest.restoring.then(() => true);
-  if (dump.quiet.locks.length > 0) {
-    const wait = () => sleep(guest.context.clock, POLL_INTERVAL_MS).then(() => false);
-    while (!(await Promise.race([done, wait()]))) if (waitsForLock(guest)) return 'queued';
-  }
-  await done;
-  return 'prepared';
-}
-
-/** The `lock` step: waits until the guest is restored, checked and stopped. */
-export async function preparedGuest(guest: Guest): Promise<void> {
   await guest.restoring;
-  if (guest.life.admit('lock') !== 'done')
-    throw new PlumpError('PLUMP_REFUSED', `the restore of job ${guest.ref.id} did not finish`);
 }
 
 async function restoreAll(guest: Guest, spec: JobSpec, dump: DumpRecord): Promise<void> {
@@ -207,6 +187,7 @@ function records(guest: Guest, spec: JobSpec): ShimRecord[] {
     ['cgroup', guest.cgroup.directory],
     ['netns', names.namespace],
     ['root', paths.folder],
+    ['lockfilter', hasLockFilter(spec) ? '1' : '0'],
     ...mounts.map((mount) => ['mount', mountRecord(mount)] as const),
     ...(spec.terminal ? [['tty', TERMINAL] as const] : []),
     ...spec.user.groups.map((group) => ['group', String(group)] as const),

@@ -52,7 +52,14 @@ export interface JobOptions extends ProgramNeeds {
   readonly resumes?: string;
   /** `plumpos resume --edited-input`: the tokens of the checkpoints since which inputs may have been edited. */
   readonly acceptsEditsAfter?: readonly string[];
+  /** `plumpos resume --no-undo` and `--send-again`. They do not apply after the loss of a host. */
+  readonly skipsUndo?: boolean;
+  readonly sendsAgain?: boolean;
   readonly publish: readonly PublishedPort[];
+  /** The numbers in its arguments, environment and script that may be ports of its user at home. */
+  readonly namedPorts?: readonly number[];
+  /** Its script names a shell's history, so it does not merely try that file. */
+  readonly namesHistory?: true;
   /** The command's SQLite databases in WAL mode. */
   readonly databases?: readonly string[];
   /** The job was started with `plumpos sh`. */
@@ -112,7 +119,7 @@ export interface JobProgress {
   readonly token: string;
   /** The highest generation assigned so far. None is used twice. */
   readonly lastGeneration: number;
-  /** The job started at home and has never migrated, so it uses home's files directly and not through homefs. */
+  /** It uses home's files directly and not through homefs, because it stays. It is also set until the job has a host. */
   readonly local: boolean;
   /** The CPU features that it may be using: those of every member it has run on, or else its baseline. */
   readonly cpuFlags: readonly string[];
@@ -146,6 +153,8 @@ export interface Job extends JobProgress {
   successor?: Pick<Deputy, 'pid' | 'start'> & { readonly status: number };
   /** Nobody waits for the job's status any more. The journal does not store this. */
   isDeputyGone?: true;
+  /** How many commands of its batch it has run before the present one. The other fields describe that one. */
+  earlierCommands?: number;
   /** The CPU time on all of its hosts, as far as they have reported it. */
   usedMs: number;
   usage: JobUsage;
@@ -173,6 +182,8 @@ export interface Job extends JobProgress {
   lacksSpace?: true;
   /** What it could not reach at home, as far as home has looked. */
   refusals?: Refusals;
+  /** Why its deputy fails it, as for a port that it was not given. */
+  deputyRefusal?: string;
 }
 
 /** The job's migration, before or after its commit point. */

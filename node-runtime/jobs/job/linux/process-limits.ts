@@ -1,7 +1,6 @@
 // Reads the resource limits and scheduling settings of a process from /proc.
 import { readdirSync } from 'node:fs';
 import { readStat } from '../../../system/linux/process/process-state.ts';
-import { unreadable } from '../../../system/linux/process/task-files.ts';
 import type { JobSpec } from '../../../common/model/job/job-spec.ts';
 import { readBytes } from '../../../system/linux/files/read-text.ts';
 
@@ -22,11 +21,6 @@ export function parseLimits(text: string): Limits {
   const value = (line: string, at: number) => line.slice(at).split(' ', 1).join('').replace('unlimited', INFINITY);
   const lines = text.trimEnd().split('\n').slice(1);
   return lines.map((line, resource) => ({ resource, soft: value(line, SOFT_AT), hard: value(line, HARD_AT) }));
-}
-
-/** The nice value of a process, from -20 to 19. */
-export function readNice(pid: number): number {
-  return readStat(pid)?.nice ?? unreadable(pid, 'stat');
 }
 
 /** Whether any thread of the process has a real-time scheduling policy. */

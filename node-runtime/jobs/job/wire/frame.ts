@@ -27,7 +27,10 @@ const TYPES = {
   bye: 0x42,
   /** To the shim, from root on its host: close all connections. */
   quiet: 0x51,
-  /** To the shim, from root on its host. `arg` is the errno of a write that home refused, to be reported at exit. */
+  /** To the deputy. The payload is the name of a semaphore or of an abstract socket that the job has. */
+  name: 0x4e,
+  /** To the deputy. `offset` has a bit for each signal that the job has sent to its parent. */
+  forParent: 0x4b,
   /** To the deputy. `arg` is the signal that stopped the program, or 0 if it has continued. */
   stopped: 0x54,
   /** To the deputy. `arg` has the terminal mode bits: 1 waiting for input, 2 non-canonical, 4 no echo, 8 ^C is data. */

@@ -1,4 +1,5 @@
 // Decides whether a process has privileges or restrictions that a job would not have.
+import { isConfining } from '../../../common/model/job/security-label.ts';
 import { distinct, obstacle, type Obstacle } from '../../../common/model/obstacles/obstacle.ts';
 
 /** The security attributes of a process. */
@@ -16,7 +17,6 @@ export interface Confinement {
 
 /** systemd grants CAP_WAKE_ALARM to every process of a local login. A job merely cannot wake its host. */
 const HARMLESS_CAPABILITIES = 1n << 35n;
-const UNCONFINED = /^(|kernel|_|unconfined|.* \(unconfined\)|\w+:\w+:unconfined_t(:.*)?)$/;
 
 /** Returns a field of /proc/PID/status or fdinfo, or '' if there is none. */
 export function fieldOf(text: string, name: string): string {
@@ -39,7 +39,7 @@ export function confinementObstacles(process: Confinement, uid: number, copier?:
   if (reasons.length === 0 && procOwner !== uid) reasons.push(obstacle('undumpable'));
   if (ownNamespaces.length > 0) reasons.push(obstacle('namespaces', { types: ownNamespaces.join(', ') }));
   else if (isChrooted) reasons.push(obstacle('chroot'));
-  if (!UNCONFINED.test(label)) reasons.push(obstacle('security-module', { label }));
+  if (isConfining(label)) reasons.push(obstacle('security-module', { label }));
   return distinct(reasons);
 }
 

@@ -85,9 +85,18 @@ function terminalText(process: ProcessFacts, terminal: TerminalState): string {
   return `${terminal.rows}:${terminal.columns}:${Buffer.from(flags.buffer).toString('hex')}`;
 }
 
-/** Returns `ID TOKEN PARENT FD:KIND…`, in which KIND is the first letter of how the descriptor is forwarded. */
-export function deputyVariable(id: string, token: string, parent: number, forwarded: readonly Forwarded[]): string {
-  const kinds = forwarded.map(({ descriptor, as }) => ` ${descriptor.fd}:${as.charAt(0)}`);
+/** Returns `ID TOKEN PARENT PORT:n… FD:KIND…`, in which KIND is the first letter of how the descriptor is forwarded. */
+export function deputyVariable(
+  id: string,
+  token: string,
+  parent: number,
+  forwarded: readonly Forwarded[],
+  namedPorts: readonly number[] = [],
+): string {
+  const kinds = [
+    ...namedPorts.map((port) => ` ${port}:n`),
+    ...forwarded.map(({ descriptor, as }) => ` ${descriptor.fd}:${as.charAt(0)}`),
+  ];
   return `${C_CONSTANTS.CAPTURED_VARIABLE}=${id} ${token} ${parent}${kinds.join('')}`;
 }
 

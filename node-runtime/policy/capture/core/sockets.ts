@@ -34,6 +34,14 @@ export function addressesOf({ socket }: Descriptor): string | undefined {
   return socket !== undefined && 'addresses' in socket ? socket.addresses : undefined;
 }
 
+/** The ports of this PC to which the tree is connected. */
+export function localPeerPorts(tree: ProcessTree): number[] {
+  return descriptorsOf(tree).flatMap((descriptor) => {
+    const [from, , to, port] = addressesOf(descriptor)?.replaceAll('::ffff:', '').split(' ') ?? [];
+    return to !== undefined && (to === from || to.startsWith('127.')) ? Number(port) : [];
+  });
+}
+
 function hasOtherEnd(addresses: string, tree: ProcessTree): boolean {
   const plain = (text: string | undefined) => text?.replaceAll('::ffff:', '');
   const reversed = plain(addresses.replace(/^(\S+ \S+) (.*)$/, '$2 $1'));

@@ -4,6 +4,7 @@ import type { ProcessStat } from '../../../common/base/process-stat.ts';
 import { parseLimits } from '../../../jobs/job/linux/process-limits.ts';
 import { readMappings } from '../../../system/linux/process/mappings.ts';
 import { readStat } from '../../../system/linux/process/process-state.ts';
+import { readLabel } from '../../../system/linux/process/task-facts.ts';
 import { readText } from '../../../system/linux/files/read-text.ts';
 import { type Confinement, fieldOf, maskOf } from '../core/confinement.ts';
 import type { ProcessFacts } from '../core/process.ts';
@@ -52,14 +53,13 @@ function isUnchanged(before: ProcessStat): boolean {
 
 export function readConfinement(pid: number): Confinement {
   const others = numbersIn(`/proc/${pid}/task`).filter((thread) => thread !== pid);
-  const label = readText(`/proc/${pid}/attr/apparmor/current`) || readText(`/proc/${pid}/attr/current`);
   const [theirs, ours] = [readTaskLinks(pid, 'ns'), readTaskLinks(process.pid, 'ns')];
   return {
     threads: [pid, ...others].map((thread) => readText(`/proc/${pid}/task/${thread}/status`)).filter(Boolean),
     procOwner: ownerOfFile(`/proc/${pid}/status`) ?? 0,
     ownNamespaces: NAMESPACES.filter((type) => theirs.get(type) !== ours.get(type)),
     isChrooted: readTaskLink(pid, 'root') !== '/',
-    label: label.replace(/[\n\0]/g, ''),
+    label: readLabel(pid),
   };
 }
 

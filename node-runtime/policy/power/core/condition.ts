@@ -38,6 +38,11 @@ const MARGIN_C = { hot: 5, cool: 10 } as const;
 /** Each new temperature is gossiped to all members. */
 const ANNOUNCE = { stepC: 5, intervalMs: 30_000 } as const;
 
+/** Returns a sensor that is near its own critical temperature. */
+export function hotSensor(sensors: readonly Sensor[], marginC: number = MARGIN_C.hot): Sensor | undefined {
+  return sensors.find(({ celsius, criticalC = Infinity }) => celsius >= criticalC - marginC);
+}
+
 export class Condition implements Disposable {
   readonly #deps: ConditionDeps;
   readonly #listeners = new Listeners();
@@ -132,8 +137,7 @@ export class Condition implements Disposable {
     const now = (this.#temperatureC =
       shown.length === 0 ? undefined : Math.max(...shown.map(({ celsius }) => celsius)));
     const wasHot = this.#hot !== undefined;
-    const marginC = wasHot ? MARGIN_C.cool : MARGIN_C.hot;
-    this.#hot = sensors.find(({ celsius, criticalC = Infinity }) => celsius >= criticalC - marginC);
+    this.#hot = hotSensor(sensors, wasHot ? MARGIN_C.cool : MARGIN_C.hot);
     if (!wasHot && this.#hot !== undefined) publish('power.hot', `this member is hot: ${this.#hot.celsius} C`);
     const hasChanged = Math.abs((now ?? 0) - (this.#announcedC ?? 0)) >= ANNOUNCE.stepC;
     if (hasChanged && clock.now() - this.#announcedMs >= ANNOUNCE.intervalMs)

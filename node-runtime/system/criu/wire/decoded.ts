@@ -22,7 +22,8 @@ export interface ImageMount {
   readonly key: string | undefined;
 }
 
-const CORE = { thread: 5, rights: 10 } as const;
+/** The field numbers of core_entry.thread_core and thread_core_entry.creds. */
+export const CORE = { thread: 5, rights: 10 } as const;
 const UIDS = [1, 3, 5, 7];
 const GIDS = [2, 4, 6, 8];
 /** The inheritable, permitted, effective, bounding and (from CRIU 4.1 on) ambient sets. */

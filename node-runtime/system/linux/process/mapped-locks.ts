@@ -22,14 +22,12 @@ export interface MappedLock {
   readonly start: number;
   /** The last byte, or -1 for the end of the file. */
   readonly end: number;
-  /** Another process waits for it. */
-  readonly isAwaited: boolean;
   /** The file has other mappings, and Linux does not tell which of them holds it. */
   readonly isUncertain: boolean;
 }
 
 /** The PID is that of the process that has taken the lock, and -1 for an OFD lock. */
-const LOCK_LINE = /^(\d+): ((FLOCK|OFDLCK) +\w+ +(\w+) (-?\d+) (\w+:\w+):(\d+) (\d+) (\d+|EOF))$/gm;
+const LOCK_LINE = /^\d+: ((FLOCK|OFDLCK) +\w+ +(\w+) (-?\d+) (\w+:\w+):(\d+) (\d+) (\d+|EOF))$/gm;
 
 /** Reading /proc/locks takes several milliseconds, so pass only the mappings that matter. It lists no lock of homefs. */
 export async function findMappedLocks(processes: readonly MappingProcess[]): Promise<MappedLock[]> {
@@ -38,7 +36,7 @@ export async function findMappedLocks(processes: readonly MappingProcess[]): Pro
   const [pids, byInode] = [processes.map(({ pid }) => pid), Map.groupBy(mapped, ({ mapping }) => inodeOf(mapping))];
   const text = await readFile('/proc/locks', 'latin1').catch(() => '');
   const locks: MappedLock[] = [];
-  for (const [, number, line = '', kind, mode, taker, device, inode = '', start, end] of text.matchAll(LOCK_LINE)) {
+  for (const [, line = '', kind, mode, taker, device, inode = '', start, end] of text.matchAll(LOCK_LINE)) {
     const isOwn = pids.includes(Number(taker));
     // On an overlay, the two files can show different devices.
     const holder = byInode.get(inode)?.find(({ mapping }) => isOwn || mapping.file === `${device} ${inode}`);
@@ -49,8 +47,8 @@ export async function findMappedLocks(processes: readonly MappingProcess[]): Pro
     const outside = isOwn ? 'no' : await isHeldOutside(pids, Number(taker), line, holder.mapping);
     if (outside === 'yes') continue;
     const range = { start: Number(start), end: end === 'EOF' ? -1 : Number(end) };
-    const others = { isAwaited: text.includes(`\n${number}: ->`), isUncertain: outside === 'maybe' || openFiles > 0 };
-    locks.push({ ...holder, line, isFlock: kind === 'FLOCK', isWrite: mode === 'WRITE', ...range, ...others });
+    const isUncertain = outside === 'maybe' || openFiles > 0;
+    locks.push({ ...holder, line, isFlock: kind === 'FLOCK', isWrite: mode === 'WRITE', ...range, isUncertain });
   }
   // An outsider that has released its lock during the search must not count as absent.
   const now = locks.length === 0 ? '' : await readFile('/proc/locks', 'latin1');

@@ -1,5 +1,5 @@
 // Reads a task's credentials, namespaces and open files from /proc.
-import { readdirSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import type { TaskStatus } from '../../../common/model/job/task.ts';
 import { readBytes, readText } from '../files/read-text.ts';
 import { readTaskLink, readTaskLinks } from './task-files.ts';
@@ -32,7 +32,7 @@ export function parseStatus(hostPid: number, text: string): TaskStatus {
     gids: numbers('Gid'),
     groups: numbers('Groups'),
     noNewPrivileges: field('NoNewPrivs') === '1',
-    filtered: field('Seccomp') === '2',
+    filters: Number(field('Seccomp_filters')),
     capabilities: ['CapInh', 'CapPrm', 'CapEff', 'CapBnd', 'CapAmb'].map(field),
   };
 }
@@ -40,6 +40,12 @@ export function parseStatus(hostPid: number, text: string): TaskStatus {
 export function readNamespaces(pid: number | 'self'): Namespaces {
   const links = readTaskLinks(pid === 'self' ? process.pid : pid, 'ns');
   return Object.fromEntries(NAMESPACES.map((name) => [name, links.get(name) ?? ''])) as Namespaces;
+}
+
+/** Returns a task's AppArmor profile or SELinux context, or ''. */
+export function readLabel(pid: number): string {
+  const label = readText(`/proc/${pid}/attr/apparmor/current`) || readText(`/proc/${pid}/attr/current`);
+  return label.replace(/[\n\0]/g, '');
 }
 
 /** The inode of a namespace file. Tasks in that namespace show it as `net:[INODE]`. */
@@ -55,16 +61,6 @@ export function readDescriptors(pid: number): { readonly fd: number; readonly ta
 /** Returns the link target of a descriptor, or '' if it is closed. */
 export function readDescriptor(pid: number, fd: number): string {
   return readTaskLink(pid, `fd/${fd}`);
-}
-
-/** Reading more descriptors than this would block the agent for longer than it takes to start a helper program. */
-const MAX_LOCK_CHECKS = 64;
-
-/** Returns false only if it is certain that none of these stopped tasks holds a file lock or a lease. */
-export function mayHoldLocks(pids: readonly number[]): boolean {
-  if (pids.length > MAX_LOCK_CHECKS) return true;
-  const files = pids.flatMap((pid) => names(`/proc/${pid}/fdinfo`).map((fd) => `/proc/${pid}/fdinfo/${fd}`));
-  return files.length > MAX_LOCK_CHECKS || files.map(readText).some((text) => text === '' || /^lock:/m.test(text));
 }
 
 /** Returns a task's working directory. The path of a deleted directory ends in ` (deleted)`. */
@@ -95,12 +91,4 @@ export function readOwnPaths(pid: number): string[] {
 export function readFileLinks(pid: number): Map<string, string> {
   const mapped = Array.from(readTaskLinks(pid, 'map_files'), ([range, file]) => [file, `map_files/${range}`] as const);
   return new Map([...mapped, ...OWN_LINKS.map((name) => [readTaskLink(pid, name), name] as const)]);
-}
-
-function names(directory: string): string[] {
-  try {
-    return readdirSync(directory);
-  } catch {
-    return [];
-  }
 }

@@ -1,9 +1,12 @@
 // Describes the running and the failed jobs of a sweep. The agent knows the former, and the store has the latter.
+import { existsSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { readableOutput, STYLE_CODES } from '../../../common/display/readable-output.ts';
 import type { JobView } from '../../../common/model/job/job.ts';
 import type { SweepDetails, SweepJob } from '../../../common/model/job/submission.ts';
 import type { Store } from './store.ts';
 import { JobOutputReader, tailsOf } from './sweep-job-output.ts';
-import { sweepRow, sweepView } from './sweep-rows.ts';
+import { ADVICE_FILE, sweepDirectory, sweepRow, sweepView } from './sweep-rows.ts';
 
 /** A row of the table `sweepJobs`. A job that an earlier run has logged has no times. */
 interface JobRow {
@@ -24,8 +27,6 @@ export type BareJob = Omit<SweepJob, 'lastLines'>;
 const SLOW = { factor: 3, minMs: 10_000, minSuccesses: 3 } as const;
 const LAST_LINES = 3;
 const LAST_BYTES = 2048;
-/** A control sequence of ECMA-48, as for a colour. */
-const TERMINAL_CODE = /\p{Cc}(?<![\t\n\r])\[[\d;:?]*[A-Za-z]/gu;
 
 /**
  * @param listed the agent's list of jobs
@@ -46,16 +47,26 @@ export function sweepDetails(
     return store.all<JobRow>(sql, number, state, Math.min(maxJobs, row.total)).map(endedJob);
   };
   const jobs = [...running.slice(0, maxJobs), ...ended('failed'), ...ended('interrupted')];
+  const lost = running.filter(({ state }) => state === 'lost').length;
+  const stopped = running.filter((job) => job.stopped).length;
   return {
     ...sweepView(trouble === undefined ? row : { ...row, state: 'waiting', text: trouble }),
     // A commit of the jobs can come just before the sweep's next report of its counts.
     done: Math.max(row.done, countOf(store, number, "state != 'interrupted'")),
     failed: Math.max(row.failed, countOf(store, number, "state = 'failed'")),
     running: running.length,
+    ...(lost > 0 && { lost }),
+    ...(stopped > 0 && { stopped }),
     interrupted: countOf(store, number, "state = 'interrupted'"),
     ...(medianMs !== undefined && { medianMs }),
     jobs: jobs.map((job) => ({ ...job, lastLines: lastLines(store, number, job.job) })),
   };
+}
+
+/** Returns the lines that say where the sweep loses time, if there are any. */
+export function adviceOf(store: Store, number: number): string {
+  const file = path.join(sweepDirectory(store, number), ADVICE_FILE);
+  return existsSync(file) ? readFileSync(file, 'utf8') : '';
 }
 
 /** Returns the running jobs of the caller's sweep, oldest first, without the processes that ended ones have left. */
@@ -64,9 +75,8 @@ export function runningJobs(store: Store, number: number, listed: readonly JobVi
     const isOwn = label?.kind === 'sweep' && label.number === number && uid === process.getuid?.();
     if (!isOwn || label.job === undefined || state === 'queued' || state === 'ended') return [];
     const elapsedMs = Math.max(0, Date.now() - Date.parse(started));
-    return [
-      { job: label.job, state: state === 'lost' ? state : 'running', command: label.command, pid, host, elapsedMs },
-    ];
+    const facts = { job: label.job, command: label.command, pid, host, elapsedMs };
+    return [{ ...facts, state: state === 'lost' ? state : 'running', ...(state === 'stopped' && { stopped: true }) }];
   });
   const oldestFirst = jobs.toSorted((a, b) => (b.elapsedMs ?? 0) - (a.elapsedMs ?? 0));
   const isLastTry = (job: BareJob) => oldestFirst.findLast((other) => other.job === job.job) === job;
@@ -105,13 +115,12 @@ function usualTimes(store: Store, number: number): { readonly medianMs?: number 
   return { medianMs: at(0.5), slowMs };
 }
 
-/** A carriage return ends a line too, so a progress bar shows its latest state. */
 function lastLines(store: Store, number: number, seq: number): string[] {
   using reader = new JobOutputReader(store, number, seq);
   const [stdout = [], stderr = []] = tailsOf(reader.next(), LAST_BYTES).map(({ text }) =>
-    text
-      .replace(TERMINAL_CODE, '')
-      .split(/[\r\n]/)
+    readableOutput(text)
+      .replace(STYLE_CODES, '')
+      .split('\n')
       .filter((line) => line.trim() !== ''),
   );
   return [...stdout.slice(-LAST_LINES), ...stderr.slice(1 - LAST_LINES - Number(stdout.length === 0))].slice(

@@ -7,6 +7,9 @@ import { Store } from './store.ts';
 /** The files of a sweep that take the batch's stdout and stderr. */
 export const OUTPUT_FILES = ['stdout', 'stderr'] as const;
 
+/** The file with the advice for a sweep or for a user's Slurm jobs. */
+export const ADVICE_FILE = 'advice';
+
 /** A sweep's last commit. Its log and its output are brought back to this state after an interruption. */
 export interface SweepMark {
   /** The newest lines of the job log as a byte string, and their offset. */

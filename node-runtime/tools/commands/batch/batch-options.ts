@@ -96,6 +96,12 @@ export const BATCH_OPTIONS = {
     noEnvironment: true,
     help: "use this PC's own network, as in plumpos run; the jobs then stay on this PC",
   },
+  forward: {
+    type: 'list',
+    value: 'PORT',
+    noEnvironment: true,
+    help: 'let the jobs reach this port of 127.0.0.1 here, as in plumpos run',
+  },
   home: { type: 'flag', noEnvironment: true, help: 'start the jobs on this PC' },
   nomig: {
     type: 'flag',

@@ -1,7 +1,7 @@
 // Asks home how the job of a deputy has ended.
 import { PlumpError } from '../../../common/base/errors.ts';
 import type { JobView } from '../../../common/model/job/job.ts';
-import type { DeputyReport } from './deputy-report.ts';
+import type { DeputyReport } from './deputy/deputy-report.ts';
 import { type JobExit, PLUMPOS_FAILED } from './job-log.ts';
 import type { Place } from './place.ts';
 

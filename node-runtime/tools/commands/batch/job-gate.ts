@@ -1,5 +1,5 @@
 // Applies the pause, the throttle and the kills of a detached sweep to its jobs, including those in home's queue.
-import type { Deputy } from './deputy.ts';
+import type { Deputy } from './deputy/deputy.ts';
 
 /** What the user has asked for. */
 export interface Steering {

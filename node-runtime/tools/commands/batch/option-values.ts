@@ -1,4 +1,5 @@
 // Reads the values of a batch's options, and rejects once what would otherwise make every single job fail.
+import { forwardOptions } from '../forward-options.ts';
 import { PlumpError } from '../../../common/base/errors.ts';
 import { type Cores, MAX_CORES, MAX_JOBS_PER_HOME } from '../../../common/model/job/job-spec.ts';
 import type { BatchOptions } from './batch-options.ts';
@@ -53,7 +54,7 @@ export function readOptionValues(options: BatchOptions): OptionValues {
     halt: parseHalt(options.halt ?? 'never'),
     blockBytes: parseBlock(options.block ?? '1M'),
     rowsPerJob: options['max-replace-args'] ?? options['max-args'],
-    runOptions: [...valued, ...flags],
+    runOptions: [...valued, ...flags, ...forwardOptions(options.forward ?? [])],
   };
 }
 

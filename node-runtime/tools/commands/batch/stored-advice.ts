@@ -2,7 +2,6 @@
 import { writeFileSync } from 'node:fs';
 import type { WorkFacts, TrafficWatch } from './traffic-summary.ts';
 
-export const ADVICE_FILE = 'advice';
 /** The owner of a long sweep can still act then. */
 const FIRST_ADVICE_MS = 120_000;
 

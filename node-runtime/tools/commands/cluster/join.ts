@@ -174,6 +174,9 @@ async function reportJoined(seconds: number, json: boolean, keepsSettings: boole
     io.err('next: plumpos nodes; plumpos run PROGRAM');
     if (status.kind !== 'head' || keepsSettings) return;
     io.err('this head takes no guests until you allow them: sudo plumpos ctl noblock');
-    io.err('a PC that runs your job gets all your files, unless you list some: plumpos confine ~/project');
+    io.err('a PC that runs your job cannot itself read your keys and stored passwords, or change your login files');
+    io.err(
+      'it can read and change all else, including scripts that you will run, unless you list some: plumpos confine ~/project',
+    );
   }
 }

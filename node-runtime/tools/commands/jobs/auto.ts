@@ -5,8 +5,10 @@ import { agentClient } from '../../client/agent-client.ts';
 
 const ON = 'auto is on: your CPU-bound processes migrate when another member would run them faster';
 const OFF = "auto is off: only jobs migrate, and processes that you name in 'plumpos migrate'";
-const WARNING =
-  "If a node loses power, the processes on it end with status 125. 'plumpos lock PID' keeps a process here.";
+const WARNING = `\
+If a node loses power, the processes on it end with status 125. 'plumpos lock PID' keeps a process here.
+A process that has been taken fails with status 1 if it then reads a credential or changes a login file ('plumpos confine'
+lists them), or connects to one of your ports on 127.0.0.1 that its arguments, environment and script do not name.`;
 
 export const autoVerb = defineVerb({
   name: 'auto',

@@ -57,7 +57,8 @@ export const resumeVerb = defineVerb({
   summary: 'continue a job from its checkpoint',
   words: 'ID',
   maxWords: 1,
-  details: `Like 'plumpos run', this waits for the job and exits with its status. The job goes on writing to the files
+  details: `Like 'plumpos run', this waits for the job and exits with its status. It first takes back what the job has
+changed in your files since the checkpoint. The job goes on writing to the files
 that it had open. What it wrote to a pipe or a terminal now goes to the stdout and stderr of this command. If it was
 reading a pipe, give it the same input again from the beginning: the part that it has read is skipped. Only the owner
 can resume a checkpoint, and only when its job has ended.`,
@@ -66,7 +67,9 @@ can resume a checkpoint, and only when its job has ended.`,
     on: { type: 'string', value: 'NODE,…', help: 'resume the job on one of these members, and keep it on them' },
     detach: { type: 'flag', help: "print the job's new PID and leave it running" },
     'edited-input': { type: 'flag', help: 'resume although a file that the job reads was edited since the checkpoint' },
-    forward: { type: 'list', value: 'PORT', help: "as for 'plumpos run', if the job was started with it" },
+    'no-undo': { type: 'flag', help: 'take nothing back, although the job may then append or count twice' },
+    'send-again': { type: 'flag', help: 'resume although the job may repeat what it has sent on a connection' },
+    forward: { type: 'list', value: 'PORT', help: "as for 'plumpos run'" },
     'ssh-agent': { type: 'flag', help: "as for 'plumpos run', if the job was started with it" },
   },
   // This is reached only from a checkout on a machine that is not a member.

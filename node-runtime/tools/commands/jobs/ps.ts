@@ -81,6 +81,7 @@ function queueText({ length, running, jobs }: QueueView): string {
 /** A job with the reasons that it cannot move: its own (`why`) and those of each other member. */
 type ExplainedJob = Pick<JobView, 'pid' | 'host' | 'argv' | 'label'> & {
   readonly notAutomatic?: string;
+  readonly waits?: string;
   readonly advice?: string;
   readonly why: readonly string[];
   readonly members: WhyView['members'];
@@ -88,8 +89,8 @@ type ExplainedJob = Pick<JobView, 'pid' | 'host' | 'argv' | 'label'> & {
 
 /** Returns the table of `ps --why`, with one line per reason. */
 export function whyText(jobs: readonly ExplainedJob[]): string {
-  const rows = jobs.flatMap(({ pid, host, why, members, notAutomatic, advice, ...job }) =>
-    [...linesOf({ reasons: why, members }, notAutomatic), advice ?? []]
+  const rows = jobs.flatMap(({ pid, host, why, members, notAutomatic, advice, waits, ...job }) =>
+    [waits ?? [], ...linesOf({ reasons: why, members }, notAutomatic), advice ?? []]
       .flat()
       .map((reason) => [String(pid), host, withoutControls(reason), commandText(shownCommand(job))]),
   );

@@ -6,6 +6,7 @@ import type { Io } from '../../../common/cli/verb.ts';
 import { findNode, nodesCalled } from '../../../common/model/member/find-node.ts';
 import type { NodeView } from '../../../common/model/member/member.ts';
 import { maxJobMemoryMB } from '../../../common/model/member/memory-reserve.ts';
+import { forwardOptions } from '../forward-options.ts';
 import { listOf, usage } from './getopt.ts';
 import { expandHostList } from './host-list.ts';
 import type { JobNeeds } from './job-needs.ts';
@@ -29,6 +30,7 @@ export function runOptionsFor(needs: JobNeeds, options: SbatchOptions, members: 
     ...(options.nodelist === undefined ? [] : [`--only=${options.nodelist}`]),
     ...(isAtHome ? ['--home'] : []),
     ...(options.nomig === undefined ? [] : ['--nomig']),
+    ...forwardOptions(options.forward === undefined ? [] : [options.forward]),
     ...(excluded.length === 0 ? [] : [`--not=${excluded.join(',')}`]),
   ];
 }

@@ -45,6 +45,7 @@ export const SBATCH_OPTIONS = {
     type: 'flag',
     help: 'never migrate the job; with --home, it reaches all mounts, sockets and FIFOs of this PC',
   },
+  forward: { type: 'string', value: 'PORT,…', help: 'let the job reach these ports of 127.0.0.1 here' },
   exclude: { type: 'string', short: 'x', value: 'NODE,…', help: 'exclude these members' },
   export: { type: 'string', value: 'ALL|NONE|NAME[=VALUE],…', help: 'the variables that the job gets (default: ALL)' },
   requeue: { type: 'flag', help: 'start the job again if its host or this PC goes down' },

@@ -8,7 +8,7 @@ import { idsOf, taskFilter, tasksOfIds } from './task-filter.ts';
 import { meansOwnArray } from './job-directory.ts';
 import { ENDED_MS, endOf, type Line, linesOf, memoryText, ownLine, spanText, timeText } from './task-lines.ts';
 import { PARTITION, readTasks, STATES } from './tasks.ts';
-import { ADVICE_FILE } from '../batch/stored-advice.ts';
+import { ADVICE_FILE } from '../../client/store/sweep-rows.ts';
 import path from 'node:path';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 

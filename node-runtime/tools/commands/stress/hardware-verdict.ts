@@ -1,8 +1,6 @@
 // Judges one PC by what `plumpos stress --hardware` has measured.
 import type { HardwareResult, Link } from '../../../common/model/member/hardware.ts';
 
-/** Most CPUs begin to throttle near this temperature. */
-const HOT_C = 90;
 const FULL_SPEED_MBIT = 1000;
 /** A link that has just come up can have counted a few errors. */
 const MAX_ERROR_SHARE = 1e-4;
@@ -45,7 +43,7 @@ export function verdictOf({ name, output, obstacle, samples, moveFailure }: Meas
   const answers = samples.flatMap(({ links }) => (links === undefined ? [] : [links]));
   const links = answers.at(-1) ?? [];
   const warnings = [
-    ...((temperatureC ?? 0) >= HOT_C ? [`it reaches ${temperatureC} C under load: clean its fans`] : []),
+    ...sensorProblems(samples),
     ...links.flatMap((link) =>
       linkProblems(
         link,
@@ -64,6 +62,15 @@ export function verdictOf({ name, output, obstacle, samples, moveFailure }: Meas
   return { name, verdict, problems, testedMB, availableMB, cpus: cpus.length, temperatureC, links };
 }
 
+function sensorProblems(samples: readonly HardwareResult[]): string[] {
+  const highest = (key: 'hotC' | 'correctedErrors') => Math.max(0, ...samples.map((sample) => sample[key] ?? 0));
+  const [hotC, errors] = [highest('hotC'), highest('correctedErrors')];
+  return [
+    ...(hotC > 0 ? [`it reaches ${hotC} C under load, near its critical temperature: clean its fans`] : []),
+    ...(errors > 0 ? [`ECC has corrected errors in its RAM (${errors}): reseat or replace the modules`] : []),
+  ];
+}
+
 function linkProblems({ name, speedMbit, isHalfDuplex, packets, errors }: Link, before: Link | undefined): string[] {
   const hasErrors = errors > (before?.errors ?? errors) || errors > 10 + packets * MAX_ERROR_SHARE;
   const problems = [
@@ -71,5 +78,6 @@ function linkProblems({ name, speedMbit, isHalfDuplex, packets, errors }: Link, 
     ...(isHalfDuplex ? ['is half duplex'] : []),
     ...(hasErrors ? [`has had ${errors} errors`] : []),
   ];
-  return problems.length === 0 ? [] : [`${name} ${problems.join(' and ')}: try another cable or port`];
+  const condition = isHalfDuplex || hasErrors ? '' : 'if its NIC can do more, ';
+  return problems.length === 0 ? [] : [`${name} ${problems.join(' and ')}: ${condition}try another cable or port`];
 }

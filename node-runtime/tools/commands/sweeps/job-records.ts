@@ -1,6 +1,7 @@
 // Writes the table `sweepJobs`. The changes wait for the sweep's next transaction, so that they cost no flush of their own.
 import { rmSync } from 'node:fs';
 import path from 'node:path';
+import { forgetAppends } from '../batch/appended-files.ts';
 import type { SQLInputValue } from 'node:sqlite';
 import { bytesOf, textOf } from '../../../common/base/byte-text.ts';
 import { MAX_LABEL_COMMAND } from '../../../common/model/job/job-label.ts';
@@ -25,6 +26,8 @@ export class SweepJobRecords implements JobRecords {
   #changes: (readonly [sql: string, ...values: SQLInputValue[]])[] = [];
   /** The jobs whose own files are no longer needed once the changes are written. */
   readonly #printed: number[] = [];
+  /** The jobs that no restart runs again once the changes are written. */
+  readonly #logged: number[] = [];
 
   /** @param results the value of --results */
   constructor(store: Store, number: number, results: string | undefined) {
@@ -70,6 +73,7 @@ export class SweepJobRecords implements JobRecords {
     for (const seq of seqs) {
       this.#store.run('UPDATE sweepJobs SET isLogged = 1 WHERE number = ? AND seq = ?', this.#number, seq);
       this.unlogged.delete(seq);
+      this.#logged.push(seq);
     }
   }
 
@@ -87,6 +91,7 @@ export class SweepJobRecords implements JobRecords {
         return work();
       });
       this.#changes = [];
+      for (const seq of this.#logged.splice(0)) forgetAppends(this.#number, seq);
       return result;
     } finally {
       // These files may be what fills the disk, so they also go after a failure.

@@ -1,19 +1,25 @@
 // Recognises a directory of a sweep, so that the sweep never continues in another one of the same name.
-import { readlinkSync, statfsSync, statSync } from 'node:fs';
+import { existsSync, readlinkSync, statfsSync, statSync } from 'node:fs';
 import { messageOf } from '../../../common/base/errors.ts';
 
 /** The magic numbers of ext2 to ext4, XFS, Btrfs, F2FS, ZFS and bcachefs, which store inode numbers on the disk. */
 const LASTING_INODES = new Set([0xef53, 0x5846_5342, 0x9123_683e, 0xf2f5_2010, 0x2fc1_2fc1, 0xca45_1a4e]);
 
+const BY_TYPE = 'type-';
+
 export interface KnownDirectory {
   readonly path: string;
-  /** Missing if its file system has none that outlasts a reboot. */
+  /** Without it, only the name counts. */
   readonly identity?: string | undefined;
 }
 
-/** A device's number can change with each mount. An inode's number is reused, so its time of birth is added. */
-export function identityOf(directory: string): string | undefined {
-  if (!LASTING_INODES.has(statfsSync(directory).type)) return undefined;
+/**
+ * A device's number can change with each mount. An inode's number is reused, so its time of birth is added. On other
+ * file systems, their type tells an encrypted home or a share from its bare mount point.
+ */
+export function identityOf(directory: string): string {
+  const { type } = statfsSync(directory);
+  if (!LASTING_INODES.has(type)) return `${BY_TYPE}${type}`;
   const { ino, birthtimeNs } = statSync(directory, { bigint: true });
   return `${ino}-${birthtimeNs}`;
 }
@@ -24,10 +30,17 @@ export function directoryTrouble({ path, identity }: KnownDirectory, reachedAs =
     const found = identityOf(reachedAs);
     return identity === undefined || found === identity
       ? undefined
-      : `${path} is another directory than at the submission; give the first one its name back`;
+      : `${path} is another directory than at the submission; mount the first one again, or give it its name back`;
   } catch (error) {
     return troubleOf(path, error);
   }
+}
+
+/** Whether another directory has taken its name. The bare mount point of an encrypted home does not count. */
+export function isReplaced(known: KnownDirectory): boolean {
+  return (
+    known.identity?.startsWith(BY_TYPE) === false && existsSync(known.path) && directoryTrouble(known) !== undefined
+  );
 }
 
 /** Keeps this process in the sweep's directory. */

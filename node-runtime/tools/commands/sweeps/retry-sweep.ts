@@ -3,6 +3,7 @@ import { PlumpError } from '../../../common/base/errors.ts';
 import type { NodeView } from '../../../common/model/member/member.ts';
 import type { Store } from '../../client/store/store.ts';
 import { checkJobExists, markOf, programsIn, type SweepRow, sweepRow } from '../../client/store/sweep-rows.ts';
+import { forgetAllAppends, forgetAppends } from '../batch/appended-files.ts';
 import { settingsOf } from '../batch/open-batch.ts';
 import { hasFittingMember } from './member-needs.ts';
 import { programsForRetry } from './program-versions.ts';
@@ -36,6 +37,8 @@ export function reopenSweep(
   checkLogIsFree(store, row.joblog);
   checkLog(row);
   store.addLaunch(number, launch);
+  if (wishes.job === undefined) forgetAllAppends(number);
+  for (const seq of wishes.job ?? []) forgetAppends(number, seq);
   store.run('DELETE FROM endedLaunches WHERE number = ?', number);
   if (wishes.job === undefined) store.run("DELETE FROM sweepJobs WHERE number = ? AND state != 'done'", number);
   const repeated = wishes.job?.filter((seq) => forgetFailure(store, row, seq)).length ?? row.failed;

@@ -6,14 +6,11 @@ import type { Io } from '../../../common/cli/verb.ts';
 import type { SweepDetails, SweepJob } from '../../../common/model/job/submission.ts';
 import { tableText } from '../../../common/terminal/table.ts';
 import { agentClient } from '../../client/agent-client.ts';
-import { sweepDetails } from '../../client/store/sweep-details.ts';
+import { adviceOf, sweepDetails } from '../../client/store/sweep-details.ts';
 import { BUFFER_ADVICE } from '../../client/store/sweep-job-output.ts';
-import { sweepDirectory, sweepRow } from '../../client/store/sweep-rows.ts';
-import { editNotices } from './sweep-notices.ts';
+import { sweepRow } from '../../client/store/sweep-rows.ts';
+import { jobStateText, sweepNotices } from '../../../common/display/sweep-text.ts';
 import { numbersOf, storeWith } from './sweep-numbers.ts';
-import { existsSync, readFileSync } from 'node:fs';
-import path from 'node:path';
-import { ADVICE_FILE } from '../batch/stored-advice.ts';
 
 /** With these limits the output fits a screen of 24 lines. */
 const MAX_JOBS_PER_STATE = 4;
@@ -31,14 +28,13 @@ export async function show(
   const isWhole = options.all || options.json;
   const details = sweepDetails(store, number, listed, isWhole ? Infinity : MAX_JOBS_PER_STATE);
   io.out(options.json ? `${JSON.stringify(details)}\n` : detailsText(details, isWhole));
-  const advice = path.join(sweepDirectory(store, number), ADVICE_FILE);
-  if (!options.json && existsSync(advice)) io.out(readFileSync(advice, 'utf8'));
+  if (!options.json) io.out(adviceOf(store, number));
   return EXIT.done;
 }
 
 /** @param isWhole nothing is cut to fit a screen */
 function detailsText(details: SweepDetails, isWhole: boolean): string {
-  const { number, command, text, jobs, running, failed, interrupted } = details;
+  const { number, command, jobs, running, failed, interrupted } = details;
   const cut = (line: string) =>
     isWhole || line.length <= MAX_LINE_LENGTH ? line : `${line.slice(0, MAX_LINE_LENGTH - 1)}…`;
   const linesPerJob = isWhole ? Infinity : Math.floor(MAX_JOB_LINES / jobs.length) - 1;
@@ -52,8 +48,7 @@ function detailsText(details: SweepDetails, isWhole: boolean): string {
   const lines = [
     `sweep ${number}: ${cut(command)}`,
     summaryOf(details),
-    ...(text === undefined ? [] : [text]),
-    ...editNotices(details),
+    ...sweepNotices(details),
     ...(jobs.length === 0 ? [] : ['', titles, ...table]),
     ...(more > 0 && !isWhole ? [`and ${more} more; --all lists them`] : []),
     ...(jobs.some(({ state, lastLines }) => state === 'running' && lastLines.length === 0) ? BUFFER_ADVICE : []),
@@ -68,6 +63,8 @@ function summaryOf({
   total,
   failed,
   running,
+  lost = 0,
+  stopped = 0,
   medianMs,
   throttle,
   expectedEnd,
@@ -76,7 +73,9 @@ function summaryOf({
   const facts = [
     `${done} of ${total} done`,
     failed > 0 && `${failed} failed`,
-    running > 0 && `${running} running`,
+    running > lost + stopped && `${running - lost - stopped} running`,
+    stopped > 0 && `${stopped} stopped`,
+    lost > 0 && `${lost} lost`,
     throttle !== undefined && `-j ${throttle}`,
     medianMs !== undefined && `median ${durationText(medianMs / 1000)}`,
     (leftSeconds ?? 0) > 0 && `ends in ${durationText(leftSeconds ?? 0)}`,
@@ -84,7 +83,8 @@ function summaryOf({
   return `${paused === true ? 'paused' : state}: ${facts.filter(Boolean).join(', ')}`;
 }
 
-function cellsOf({ job, state, slow, text, host = '-', elapsedMs }: SweepJob): string[] {
+function cellsOf(facts: SweepJob): string[] {
+  const { job, host = '-', elapsedMs } = facts;
   const time = elapsedMs === undefined ? '-' : durationText(elapsedMs / 1000);
-  return [`${job}`, text ?? (slow === true ? `${state}, slow` : state), host || '-', time];
+  return [`${job}`, jobStateText(facts), host || '-', time];
 }

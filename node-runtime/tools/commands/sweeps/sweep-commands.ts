@@ -1,5 +1,6 @@
 // The actions of `plumpos sweeps`.
 import { rmSync } from 'node:fs';
+import { forgetAllAppends } from '../batch/appended-files.ts';
 import { systemClock } from '../../../common/base/clock.ts';
 import { withoutControls } from '../../../common/base/controls.ts';
 import { durationText } from '../../../common/base/duration.ts';
@@ -14,7 +15,8 @@ import { tableText } from '../../../common/terminal/table.ts';
 import { printJobOutput, printOutput } from './follow-output.ts';
 import type { SweepLaunch } from './submit-sweep.ts';
 import { reopenSweep, type RetryOptions } from './retry-sweep.ts';
-import { editNotices, noticePrinter } from './sweep-notices.ts';
+import { sweepNotices } from '../../../common/display/sweep-text.ts';
+import { noticePrinter } from './sweep-notices.ts';
 import { numbersOf, storeWith } from './sweep-numbers.ts';
 
 const POLL_INTERVAL_MS = 250;
@@ -29,8 +31,7 @@ export function list(json: boolean, io: Io): number {
   else {
     io.out(tableText([['SWEEP', 'STATE', 'DONE', 'FAILED', 'END', 'COMMAND'], ...sweeps.map(cellsOf)]));
     for (const sweep of sweeps)
-      for (const text of [sweep.text, ...editNotices(sweep)])
-        if (text !== undefined) io.err(`sweep ${sweep.number}: ${withoutControls(text)}`);
+      for (const text of sweepNotices(sweep)) io.err(`sweep ${sweep.number}: ${withoutControls(text)}`);
   }
   return EXIT.done;
 }
@@ -111,6 +112,7 @@ export async function remove(words: readonly string[], io: Io): Promise<number> 
   for (const number of numbers) {
     // The files go first, because a full disk has no room for the change of the database.
     rmSync(sweepDirectory(store, number), { recursive: true, force: true });
+    forgetAllAppends(number);
     store.transaction(() => {
       for (const table of ['sweeps', 'launches', 'endedLaunches', 'outputs', 'sweepJobs'])
         store.run(`DELETE FROM ${table} WHERE number = ?`, number);

@@ -1,17 +1,9 @@
 // Tells whoever looks at a sweep why it waits, and which of its programs were edited.
 import { withoutControls } from '../../../common/base/controls.ts';
 import type { Io } from '../../../common/cli/verb.ts';
-import type { SweepView } from '../../../common/model/job/submission.ts';
+import { editNotices } from '../../../common/display/sweep-text.ts';
 import type { Store } from '../../client/store/store.ts';
 import { type SweepRow, sweepView } from '../../client/store/sweep-rows.ts';
-
-export function editNotices({ edits = [] }: SweepView): string[] {
-  const notices = edits.map(
-    ({ file, fromJob, inRetry = false }) =>
-      `${file} was edited, and the new version ran ${inRetry ? 'for the retried jobs ' : ''}from job ${fromJob} on`,
-  );
-  return [...new Set(notices)];
-}
 
 /** Returns a function that prints each notice about a sweep once. */
 export function noticePrinter(store: Store, io: Io): (row: SweepRow) => void {

@@ -7,7 +7,14 @@ import { processIo } from '../../../common/cli/process-io.ts';
 import type { Io } from '../../../common/cli/verb.ts';
 import { fullDiskAmong, lacksSpace } from '../../client/store/full-disk.ts';
 import type { Store } from '../../client/store/store.ts';
-import { pauseText, programsIn, sweepDirectory, type SweepRow, sweepRow } from '../../client/store/sweep-rows.ts';
+import {
+  ADVICE_FILE,
+  pauseText,
+  programsIn,
+  sweepDirectory,
+  type SweepRow,
+  sweepRow,
+} from '../../client/store/sweep-rows.ts';
 import type { Detachment, JobWaits, Persist } from '../batch/detachment.ts';
 import { executeBatch } from '../batch/execute-batch.ts';
 import { JobLog } from '../batch/job-log.ts';
@@ -16,7 +23,7 @@ import { tryLockLog } from '../batch/log/log-lock.ts';
 import { type BatchRequest, openBatch, type Settings, settingsOf } from '../batch/open-batch.ts';
 import { clusterPlace, type Place } from '../batch/place.ts';
 import { SweepProgress, withChosenJobs } from './chosen-jobs.ts';
-import { directoryTrouble, type WorkingDirectory } from './known-directory.ts';
+import { directoryTrouble, isReplaced, type WorkingDirectory } from './known-directory.ts';
 import { OpenMembers } from './member-needs.ts';
 import { ProgramVersions } from './program-versions.ts';
 import { requestOf, type SweepLaunch } from './submit-sweep.ts';
@@ -28,7 +35,6 @@ import { SweepWaits } from './sweep-waits.ts';
 import { SpaceShortage } from '../../client/store/space-shortage.ts';
 import { SweepJobRecords } from './job-records.ts';
 import { SweepSteering } from './sweep-steering.ts';
-import { ADVICE_FILE } from '../batch/stored-advice.ts';
 
 const POLL_INTERVAL_MS = 500;
 const TURN_POLL_MS = 2000;
@@ -158,11 +164,8 @@ export class SweepRun {
       const trouble = this.#directory.enter() ?? directoryTrouble({ path: path.dirname(this.#row.joblog) });
       const found = trouble ?? (await clusterPlace(settingsOf(request)).catch(messageOf));
       if (typeof found !== 'string') return found;
-      const { directory } = this.#row;
-      const isReplaced =
-        existsSync(directory) &&
-        directoryTrouble({ path: directory, identity: this.#launch.known?.identity }) !== undefined;
-      await (isReplaced ? limited : endless).pause(found);
+      const directory = { path: this.#row.directory, identity: this.#launch.known?.identity };
+      await (isReplaced(directory) ? limited : endless).pause(found);
     }
   }
 

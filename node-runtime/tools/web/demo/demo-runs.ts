@@ -11,6 +11,7 @@ const JOB = { memoryMB: 200, seconds: 300 };
 
 export class DemoRuns implements Runs {
   readonly directory = '/home/demo';
+  readonly outputDirectory = "the demo's memory";
   readonly #world: DemoWorld;
   readonly #jobs: DemoJobs;
   #runs: readonly { readonly job: DemoJob; readonly command: string }[] = [];
@@ -50,7 +51,7 @@ export class DemoRuns implements Runs {
     return this.#runs.map(({ job: { id, status }, command }) => ({
       pid: id,
       command,
-      file: "the demo's memory",
+      file: this.outputDirectory,
       ...(status !== undefined && { status }),
     }));
   }

@@ -69,7 +69,7 @@ export class DemoSweep implements Sweeps {
     return { facts: this.#job(seq), stdout: { text, skippedBytes: 0 }, stderr: { text: '', skippedBytes: 0 } };
   }
 
-  async act(number: number, request: SweepAction): Promise<void> {
+  async act(number: number, request: SweepAction): Promise<string> {
     this.#check(number);
     if (request.action === 'throttle') {
       if (!/^(?:[1-9]\d?|default)$/.test(request.jobs))
@@ -82,6 +82,7 @@ export class DemoSweep implements Sweeps {
       this.#isRetried = true;
       for (const [seq, job] of this.#tries) if (job.status !== 0 && this.#endedAt.delete(job)) this.#tries.delete(seq);
     } else this.#isPaused = request.action === 'pause';
+    return '';
   }
 
   #check(number: number): void {

@@ -81,6 +81,7 @@ export class Actions {
   }
 
   start(form: unknown): Promise<boolean> {
+    this.notify({ kind: 'busy', text: 'Starting the job…' });
     return this.#run('start the job', async () => {
       const { pid } = await post<RunRow>('jobs/start', form);
       this.open(pid);
@@ -92,7 +93,9 @@ export class Actions {
     const what = 'job' in values ? `job ${values.job} of sweep ${number}` : `sweep ${number}`;
     if (action === 'kill') this.notify({ kind: 'busy', text: `Ending ${what}…` });
     return this.#run(`${action} ${what}`, () =>
-      post(`sweeps/${action}`, { number, ...values }).then(() => sentence(`${what} ${SWEEP_OUTCOMES[action]}`)),
+      post<{ said: string }>(`sweeps/${action}`, { number, ...values }).then(({ said }) =>
+        sentence(said || `${what} ${SWEEP_OUTCOMES[action]}`),
+      ),
     );
   }
 

@@ -1,7 +1,6 @@
 // The frame of the page: header, navigation, warnings, the current view, the dialog and the notice.
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import type { Snapshot } from '../wire.ts';
 import { Actions, type DialogName, type Notice } from './actions.ts';
 import { takeToken } from './api.ts';
 import { clockText, sentence } from './format.ts';
@@ -45,7 +44,7 @@ export function App() {
       <Header current={title} feed={feed} />
       <main class={problem === undefined ? undefined : 'stale'}>
         <h1 class="unseen">{title}</h1>
-        {problem !== undefined && <StaleWarning problem={problem} snapshot={snapshot} />}
+        {problem !== undefined && <StaleWarning {...feed} />}
         {snapshot && <View snapshot={snapshot} actions={actions} />}
         {snapshot && dialog !== undefined ? (
           <Dialog onClose={() => setDialog(undefined)}>
@@ -73,7 +72,7 @@ function useView(): (typeof VIEWS)[number] {
     () => addEventListener('hashchange', () => (takeToken() ? location.reload() : setHash(location.hash))),
     [],
   );
-  return VIEWS.find(({ name }) => hash === `#${name}`) ?? VIEWS[0];
+  return VIEWS.find(({ name }) => hash.split('/')[0] === `#${name}`) ?? VIEWS[0];
 }
 
 function Header({ current, feed: { snapshot, problem } }: { readonly current: string; readonly feed: FeedState }) {
@@ -120,11 +119,11 @@ function ThemeButton() {
   );
 }
 
-function StaleWarning({ problem, snapshot }: { readonly problem: string; readonly snapshot: Snapshot | undefined }) {
+function StaleWarning({ problem = '', snapshot, isRefused }: FeedState) {
   return (
     <p class="warning sticky" role="alert">
       <strong>{snapshot ? `This is the state of ${clockText(snapshot.time)}.` : 'There is no data.'}</strong>{' '}
-      {sentence(problem)} The page reconnects by itself.
+      {sentence(problem)} {!isRefused && 'The page reconnects by itself.'}
     </p>
   );
 }

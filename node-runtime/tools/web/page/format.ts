@@ -51,5 +51,5 @@ export function countText(count: number, noun: string): string {
 
 /** Capitalises a message of the server and ends it with a full stop. */
 export function sentence(text: string): string {
-  return `${text.startsWith('plumpos') ? text : text.charAt(0).toUpperCase() + text.slice(1)}.`;
+  return `${text.startsWith('plumpos') ? text : text.charAt(0).toUpperCase() + text.slice(1)}${text.endsWith('.') ? '' : '.'}`;
 }

@@ -1,7 +1,7 @@
 // Follows the server's stream of snapshots, reconnects when it ends, and notices when the data is stale.
 import { useEffect, useState } from 'preact/hooks';
 import type { Snapshot } from '../wire.ts';
-import { Refusal, request } from './api.ts';
+import { NO_ANSWER, parseAnswer, Refusal, request } from './api.ts';
 
 const RETRY_DELAY_MS = 1500;
 /** The server sends something every 1 to 3 s. After this long the data is marked as stale. */
@@ -13,25 +13,28 @@ export interface FeedState {
   readonly snapshot?: Snapshot;
   /** Why the snapshot is not current. */
   readonly problem?: string | undefined;
+  /** The server refuses this page, so waiting does not help. */
+  readonly isRefused?: boolean;
 }
 
 export function useFeed(): FeedState {
   const [state, setState] = useState<FeedState>({});
   useEffect(() => {
-    const report = (problem: string) => setState((before) => ({ ...before, problem }));
+    const report = (problem: string, isRefused = false) => setState((before) => ({ ...before, problem, isRefused }));
     let staleTimer: ReturnType<typeof setTimeout> | undefined;
     const onEvent = (name: string, data: string) => {
       clearTimeout(staleTimer);
-      if (name === 'problem') return report(JSON.parse(data) as string);
+      if (name === 'problem') return report(parseAnswer(data));
       staleTimer = setTimeout(() => report('the server has stopped sending'), STALE_MS);
-      setState({ snapshot: JSON.parse(data) as Snapshot });
+      setState({ snapshot: parseAnswer<Snapshot>(data) });
     };
     void (async () => {
       for (;;) {
         // A hidden tab disconnects, since a browser allows only six connections to a server.
         const problem = document.hidden ? undefined : await follow(onEvent);
         clearTimeout(staleTimer);
-        if (problem !== undefined) report(problem);
+        if (problem instanceof Refusal) report(problem.message, problem.status < 500);
+        else if (problem !== undefined) report(problem);
         await pause();
       }
     })();
@@ -52,7 +55,7 @@ function pause(): Promise<void> {
 }
 
 /** Reads server-sent events until the stream ends, and returns why it ended. EventSource could not send the token. */
-async function follow(onEvent: (name: string, data: string) => void): Promise<string> {
+async function follow(onEvent: (name: string, data: string) => void): Promise<string | Refusal> {
   const stop = new AbortController();
   let timer = setTimeout(() => stop.abort(), IDLE_TIMEOUT_MS);
   try {
@@ -69,7 +72,7 @@ async function follow(onEvent: (name: string, data: string) => void): Promise<st
     }
     return 'the server has stopped';
   } catch (error) {
-    return error instanceof Refusal ? error.message : 'the server does not answer';
+    return error instanceof Refusal ? error : NO_ANSWER;
   } finally {
     clearTimeout(timer);
     stop.abort();

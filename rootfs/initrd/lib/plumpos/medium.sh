@@ -23,8 +23,10 @@ source_is_ours() {
 	return 1
 }
 
-# is_our_iso DEVICE|FILE [OPTIONS]: mounts it on /source, and leaves it mounted if it has our image id.
+# is_our_iso DEVICE|FILE [OPTIONS]: mounts it on /source, and leaves it mounted if it has our image id. The mount of an
+# empty drive would print a kernel error, so a sector is read first.
 is_our_iso() {
+	dd if="$1" of=/dev/null bs=512 count=1 2>/dev/null || return 1
 	mount -t iso9660 -o "ro,nosuid,nodev$2" "$1" /source 2>/dev/null || return 1
 	source_is_ours "$drive" && return 0
 	umount /source

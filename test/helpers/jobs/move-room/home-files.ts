@@ -13,7 +13,8 @@ export class HomeFiles {
   /** A program may start again, as with `--retries`. */
   mayRestart = false;
   readonly #begun = new Set<string>();
-  readonly #lockedBy = new Map<string, string>();
+  /** The copies that hold the lock of their job, as `id member generation`. */
+  readonly #lockedBy = new Set<string>();
   readonly #hasEnded: (id: string) => boolean;
 
   /** @param hasEnded whether the job's deputy has been told that the job ended */
@@ -47,25 +48,25 @@ export class HomeFiles {
     this.#written.set(id, file);
   }
 
-  /** Returns false while another copy holds the lock. */
-  lock(member: string, ref: GuestRef): boolean {
-    const owner = this.#lockedBy.get(ref.id);
-    const claim = `${member} ${ref.generation}`;
-    if (owner !== undefined && owner !== claim) return false;
-    this.#lockedBy.set(ref.id, claim);
-    return true;
+  isFree({ id }: GuestRef): boolean {
+    return ![...this.#lockedBy].some((holder) => holder.startsWith(`${id} `));
+  }
+
+  lock(member: string, ref: GuestRef): void {
+    this.#lockedBy.add(`${ref.id} ${member} ${ref.generation}`);
   }
 
   unlock(member: string, ref: GuestRef): void {
-    if (this.#lockedBy.get(ref.id) === `${member} ${ref.generation}`) this.#lockedBy.delete(ref.id);
+    this.#lockedBy.delete(`${ref.id} ${member} ${ref.generation}`);
   }
 
-  /** Fences a member, which frees its locks. A job that never left home has a local lock, which stays. */
+  /** Fences a member, which frees its locks. A job that stays has a local lock, which it keeps. */
   expire(host: MemoryHost | undefined, jobs?: readonly string[]): void {
     const guests = [...(host?.guests.values() ?? [])];
-    for (const [id, owner] of this.#lockedBy) {
+    for (const holder of this.#lockedBy) {
+      const [id = '', member] = holder.split(' ');
       const local = guests.some(({ ref, spec }) => ref.id === id && spec !== undefined && spec.files === undefined);
-      if (owner.startsWith(`${host?.overlay} `) && !local && (jobs?.includes(id) ?? true)) this.#lockedBy.delete(id);
+      if (member === host?.overlay && !local && (jobs?.includes(id) ?? true)) this.#lockedBy.delete(holder);
     }
   }
 
@@ -75,6 +76,6 @@ export class HomeFiles {
 
   /** The lock holders, as `member generation`. */
   lockedBy(): readonly string[] {
-    return [...this.#lockedBy.values()];
+    return [...this.#lockedBy].map((holder) => holder.replace(/^\S+ /, ''));
   }
 }

@@ -139,17 +139,17 @@ export class MemoryHost implements HostOps {
     return { more: rounds < this.precopies.rounds, imageBytes: this.precopies.imageBytes };
   }
 
-  async quiet(ref: GuestRef): Promise<{ stopped: number[]; locks: [] }> {
+  async quiet(ref: GuestRef): Promise<{ stopped: number[] }> {
     const guest = this.#guest(ref);
     await this.#work('quiet');
     if (this.#guest(ref).life.admit('quiet') === 'begins') guest.life.quiesce([]);
-    return { stopped: [], locks: [] };
+    return { stopped: [] };
   }
 
   async dump(ref: GuestRef, to: ImageTarget): Promise<DumpRecord> {
     const guest = this.#guest(ref);
     const dump: DumpRecord = {
-      quiet: { stopped: [], locks: [] },
+      quiet: { stopped: [] },
       bytes: IMAGE_BYTES,
       frozenMs: 5,
       ...(to.adapt && { isAdapted: true }),
@@ -206,33 +206,24 @@ export class MemoryHost implements HostOps {
     Object.assign(this.#guest(ref), { image });
   }
 
-  async restore(ref: GuestRef, spec: JobSpec, _token: string, dump: DumpRecord): Promise<'queued' | 'prepared'> {
+  async restore(ref: GuestRef, spec: JobSpec, _token: string, dump: DumpRecord): Promise<void> {
     const guest = this.#guest(ref);
     if (guest.life.admit('restore') === 'begins' && guest.image) guest.life.beginRestore(spec, dump);
     await this.#work('restore');
-    if (this.#guest(ref).life.admit('restore') === 'done') return 'prepared';
+    if (this.#guest(ref).life.admit('restore') === 'done') return;
     if (guest.image === undefined) throw refused('there are no images');
     if (guest.image.isUnusable) throw refused('CRIU cannot restore the job');
     guest.spec = spec;
     Object.assign(guest, guest.image);
-    const free = !this.#world.locks || guest.isTrial === true || this.#world.files.lock(this.overlay, ref);
-    if (free) guest.life.restored();
-    return free ? 'prepared' : 'queued';
+    if (this.#world.locks && guest.isTrial !== true) await this.#takeLock(ref, guest.isRewound === true);
+    this.#guest(ref).life.restored();
   }
 
-  async unlock(ref: GuestRef): Promise<void> {
-    this.#guest(ref);
-    await this.#work('unlock');
-    this.#guest(ref);
-    this.#world.files.unlock(this.overlay, ref);
-  }
-
-  async prepared(ref: GuestRef): Promise<void> {
-    await this.#work('prepared');
+  /** A migrating job shares its lock with the source, and a resumed one waits for it. */
+  async #takeLock(ref: GuestRef, waits: boolean): Promise<void> {
     for (let waited = 0; waited < WATCHDOG_MS; waited += STEP_MS) {
-      const guest = this.#guest(ref);
-      if (guest.life.admit('lock') === 'done') return;
-      if (this.#world.files.lock(this.overlay, ref)) return guest.life.restored();
+      this.#guest(ref);
+      if (!waits || this.#world.files.isFree(ref)) return this.#world.files.lock(this.overlay, ref);
       const { epoch } = this;
       await sleep(this.#world.clock, STEP_MS);
       if (this.epoch !== epoch) await NEVER;
@@ -253,8 +244,7 @@ export class MemoryHost implements HostOps {
     const guest = this.#guest(ref);
     await this.#work('resume');
     if (this.#guest(ref).life.admit('resume') === 'done') return;
-    if (this.#world.locks && !this.#world.files.lock(this.overlay, ref))
-      throw new PlumpError('PLUMP_BUSY', 'its lock is held by somebody');
+    if (this.#world.locks) this.#world.files.lock(this.overlay, ref);
     guest.life.resume();
     Object.assign(guest, { runs: !guest.stopped, image: undefined });
   }

@@ -56,6 +56,10 @@ export class MemoryKernel implements HomeKernel {
     return new Set();
   }
 
+  lacksFuse() {
+    return false;
+  }
+
   stuckJob() {
     return { id: '', reportedAt: 0 };
   }

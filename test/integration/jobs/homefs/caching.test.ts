@@ -117,3 +117,13 @@ test.serial('a home on FUSE, whose changes inotify misses, gives the results of 
   const script = `python3 fixtures/random-operations.py ${startFuzz().seed} 3000 home/local work/random stacked/random`;
   t.is(await rig.sh(script), 'same results\n');
 });
+
+test.serial('a mapped file on such a home is written while the home flushes it', async (t) => {
+  const script = `import mmap, os
+fd = os.open('stacked/mapped', os.O_RDWR)
+memory = mmap.mmap(fd, 0)
+for value in range(1, 256): memory[::2] = bytes([value]) * 2048; memory.flush()`;
+  await rig.sh(`head -c 4096 /dev/zero >home/mapped; python3 -c "${script}" &
+    while kill -0 $! 2>/dev/null; do sync work/mapped; done`);
+  t.is(await rig.sh('stat -f work >/dev/null; od -An -tx1 -N4 work/mapped'), ' ff 00 ff 00\n');
+});

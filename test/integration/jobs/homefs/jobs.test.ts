@@ -79,7 +79,10 @@ else:
   await output(`until [ -e second ]; do sleep 0.05; done; ${shrink}; : >shrunk`, 0);
   const result = await jobs;
   await output(`${inClient} umount -l /proc/meminfo`, 0);
-  t.regex(result, /^plumpos run: could not write all output of the job: \S*\/rows: another writer .*\n1\nhometer$/);
+  t.regex(
+    result,
+    /^plumpos run: could not write all output of the job: \S*\/rows: another PC has changed .*\n1\nhometer$/,
+  );
 });
 
 test.serial('of two jobs on a full disk, the one that lost a write exits with 1 and names the file', async (t) => {

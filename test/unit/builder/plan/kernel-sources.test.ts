@@ -1,5 +1,6 @@
 // Tests how kernels are found, ordered and named.
-import { symlinkSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { chmodSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import test from 'ava';
 import { findKernels, nameFromRelease, namesTaken } from '#builder/plan/kernel-sources.ts';
@@ -55,6 +56,17 @@ test('an invalid kernel path, directory or name is rejected', (t) => {
   t.throws(findIn(t, ['mine/bzImage'], 'a.b.c=mine'), { ...kernel, message: /'a.b.c' cannot be the name/ });
   t.throws(findIn(t, ['one/bzImage', 'kernels/ONE/bzImage'], 'one'), { ...kernel, message: /two kernels are named/ });
   t.notThrows(findIn(t, ['my-kernel/bzImage'], 'mine=my-kernel'));
+});
+
+test('a kernel that only root may read is named, with the cure', (t) => {
+  const cwd = folderWith(t, ['vmlinuz-6.8']);
+  chmodSync(cwd, 0o755);
+  chmodSync(path.join(cwd, 'vmlinuz-6.8'), 0);
+  const script = `import { findKernels } from '#builder/plan/kernel-sources.ts';
+    if (process.getuid() === 0) process.setuid(65534);
+    try { findKernels(['vmlinuz-6.8'], process.argv[1]) } catch ({ message, hint }) { console.log(message, hint) }`;
+  const said = execFileSync(process.execPath, ['--input-type=module', '-e', script, cwd], { encoding: 'utf8' });
+  t.is(said, `you may not read the kernel ${cwd}/vmlinuz-6.8 make it readable: sudo chmod a+r ${cwd}/vmlinuz-6.8\n`);
 });
 
 test('a directory may have any name, and one that does not fit the menu leaves its kernel unnamed', (t) => {

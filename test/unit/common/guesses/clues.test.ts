@@ -5,10 +5,10 @@ import { findClues } from '#runtime/common/guesses/clues.ts';
 const cluesOf = (argv: string[], lines: string[] = [], env = ['HOME=/home/alice', 'OUT=/data/out']) =>
   findClues({ cwd: '/work', argv, env, lines });
 
-test('the paths that flock locks are found behind its options, with exported variables expanded', (t) => {
-  const command = 'flock -w 5 -x . true; /usr/bin/flock --nonblock "$OUT" true; flock ~/lock true; flock $unknown true';
-  t.deepEqual(cluesOf(['sh', '-c', command]).locked, ['/work', '/data/out', '/home/alice/lock']);
-  t.deepEqual(cluesOf(['./flocking', 'flock.csv', '--flock-size=9']).locked, []);
+test('flock is found as a command and as a call, but not inside another word', (t) => {
+  t.true(cluesOf(['sh', '-c', '/usr/bin/flock --nonblock "$OUT" true']).callsFlock);
+  t.true(cluesOf(['python3', 'add.py'], ['fcntl.flock(fd, 2)']).callsFlock);
+  t.false(cluesOf(['./flocking']).callsFlock);
 });
 
 test('databases are found in options and scripts', (t) => {

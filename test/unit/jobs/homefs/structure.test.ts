@@ -40,7 +40,13 @@ test('the client and the server of homefs share only the top directory, and the 
   const uses = includes()
     .filter(({ from, to }) => from !== 'main' && partOf(from) !== partOf(to))
     .map(({ from, to }) => `${partOf(from)} -> ${partOf(to)}`);
-  t.deepEqual([...new Set(uses)].toSorted(), ['client -> top', 'server -> top', 'share -> server', 'share -> top']);
+  t.deepEqual([...new Set(uses)].toSorted(), [
+    'client -> top',
+    'server -> top',
+    'share -> server',
+    'share -> top',
+    'undo -> top',
+  ]);
 });
 
 test('a module of homefs declares only its own functions, so that the includes show every call', (t) => {

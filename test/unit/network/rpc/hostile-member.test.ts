@@ -68,7 +68,7 @@ async function victim(t: ExecutionContext) {
   return { room, job, port, ask, untouched };
 }
 
-const record = { quiet: { stopped: [], locks: [] }, bytes: 1, frozenMs: 1, tasks: [] };
+const record = { quiet: { stopped: [] }, bytes: 1, frozenMs: 1, tasks: [] };
 const target = { overlay: HOSTILE, generation: 2, token: TOKEN };
 const want = { token: TOKEN, uid: 0, memoryBytes: 1, imageBytes: 1, cpuFlags: [], source: HOSTILE };
 /** The arguments that follow the job reference, for each host operation. */
@@ -84,8 +84,6 @@ const ARGUMENTS: Readonly<Record<Exclude<keyof typeof HOST_CALLS, 'list'>, reado
   dump: [target],
   send: [target],
   restore: [jobSpec(), TOKEN, record],
-  unlock: [2],
-  prepared: [],
   go: [],
   resume: [2],
   discard: [],
@@ -108,7 +106,7 @@ test('a compromised member can neither list nor affect the guest of another home
 test('a job of the compromised member with the same ID is a different job', async (t) => {
   const { job, ask, untouched } = await victim(t);
   const hers = { home: HOSTILE, id: job.id, generation: job.generation };
-  for (const name of ['cantmove', 'prepared', 'go', 'discard'])
+  for (const name of ['cantmove', 'go', 'discard'])
     t.not((await ask(name, JSON.stringify([hers]))).code, 'PLUMP_DENIED', name);
   t.is((await ask('signal', JSON.stringify([hers, 9, TOKEN]))).code, 'PLUMP_REFUSED');
   await untouched();

@@ -1,5 +1,4 @@
 // The guards of the web server: token, Host, Origin, read-only mode, TLS, and what root may not do.
-import { generateKeyPairSync, sign, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
@@ -8,6 +7,7 @@ import { agentCluster } from '#runtime/tools/web/agent-cluster.ts';
 import { DemoCluster } from '#runtime/tools/web/demo/demo-cluster.ts';
 import { ROUTES } from '#runtime/tools/web/routes.ts';
 import { readOnlyRefusals, type WebServerOptions } from '#runtime/tools/web/server.ts';
+import { selfSigned } from '../../../helpers/tools/certificate.ts';
 import { serveForTest, TOKEN } from '../../../helpers/tools/web-server.ts';
 
 const BEARER = { authorization: `Bearer ${TOKEN}` };
@@ -112,29 +112,6 @@ test('a bad request gets an error that names the cause', async (t) => {
   t.regex((await ask('GET /api/history?from=x')).text, /'from' must be a whole number/);
   await t.throwsAsync(serveForTest(cluster, { port: Number(new URL(server.url).port) }), { message: /it is in use/ });
 });
-
-/** Returns a self-signed X.509 certificate (RFC 5280, version 1) with an Ed25519 key. */
-function selfSigned(name: string): { cert: string; key: string } {
-  const der = (tag: number, ...parts: Buffer[]) => {
-    const body = Buffer.concat(parts);
-    return Buffer.concat([Buffer.of(tag, ...(body.length < 128 ? [] : [0x81]), body.length), body]);
-  };
-  const { publicKey, privateKey } = generateKeyPairSync('ed25519');
-  const algorithm = der(0x30, der(6, Buffer.of(43, 101, 112)));
-  const subject = der(0x30, der(0x31, der(0x30, der(6, Buffer.of(85, 4, 3)), der(12, Buffer.from(name)))));
-  const validity = der(0x30, der(23, Buffer.from('200101000000Z')), der(24, Buffer.from('99991231235959Z')));
-  const signed = der(
-    0x30,
-    der(2, Buffer.of(1)),
-    algorithm,
-    subject,
-    validity,
-    subject,
-    publicKey.export({ type: 'spki', format: 'der' }),
-  );
-  const cert = new X509Certificate(der(0x30, signed, algorithm, der(3, Buffer.of(0), sign(null, signed, privateKey))));
-  return { cert: cert.toString(), key: String(privateKey.export({ type: 'pkcs8', format: 'pem' })) };
-}
 
 test('with a certificate the server speaks HTTPS, and answers to the name in it', async (t) => {
   const { ask, server } = await serve(t, { tls: selfSigned('wall.test') });

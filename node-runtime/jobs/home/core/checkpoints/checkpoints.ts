@@ -17,6 +17,7 @@ import {
   checkpointOf,
   checkpointsOf,
   type CheckpointStore,
+  firstNeededLog,
   resumeBlocker,
   resumeHint,
   storedBytes,
@@ -26,6 +27,8 @@ import { relaunch, type RelaunchDeps } from './relaunch.ts';
 import { withVerdicts } from './resumable.ts';
 import { takeCheckpoint, type TakeDeps, type Taken } from './take-checkpoint.ts';
 import { type TrialReport, trialRestore } from './trial-restore.ts';
+import { checkUndo } from './undo.ts';
+import type { JobUser } from '../../../../common/model/job/job-spec.ts';
 import type { Uses } from '../home-parts.ts';
 
 /** All checkpoints share home's network and disk, so more at one time would only pause each job for longer. */
@@ -60,10 +63,13 @@ export class Checkpoints implements JobHook {
   readonly #dueAt = new WeakMap<Job, number>();
   /** Why each job's last checkpoint failed. */
   readonly #problems = new WeakMap<Job, string>();
+  /** The ids under which a checkpoint is being taken. */
+  readonly #saving = new Set<string>();
 
   constructor(home: Deps, moves: Moves) {
     this.#home = home;
     this.#moves = moves;
+    this.#trimLogs();
   }
 
   /** Begins the checkpoints that are due. */
@@ -86,7 +92,11 @@ export class Checkpoints implements JobHook {
     const blocker = stops ? resumeBlocker(job.spec) : undefined;
     if (blocker !== undefined) throw new PlumpError('PLUMP_REFUSED', `the job could not be resumed: ${blocker}`);
     return await this.#turns.run(job.id, async () => {
-      const { checkpoint, report } = await this.#save(job, stops);
+      this.#saving.add(checkpointIdOf(job));
+      const { checkpoint, report } = await this.#save(job, stops).finally(() => {
+        this.#saving.delete(checkpointIdOf(job));
+        this.#trimLogs();
+      });
       const trial = stops ? undefined : await this.#testWhileRunning(job, checkpoint);
       this.#problems.delete(job);
       if (stops) await this.#untilReported(job);
@@ -126,6 +136,11 @@ export class Checkpoints implements JobHook {
     return this.#store.get(id)?.checkpoint?.token === token;
   }
 
+  /** How many bytes of the job's stdout its file will have after an undo, if that is known. */
+  async writtenAfterUndo(checkpoint: Checkpoint, user: JobUser): Promise<number | undefined> {
+    return (await checkUndo(this.#home, checkpoint, { user, keepsOutput: false }))?.written ?? checkpoint.undo?.written;
+  }
+
   /** The caller's checkpoints, and the jobs that have failed to get one. Root sees those of all users. */
   list(uid: number): CheckpointView[] {
     const live = this.#home.table.live();
@@ -156,6 +171,7 @@ export class Checkpoints implements JobHook {
     if (job !== undefined)
       throw new PlumpError('PLUMP_REFUSED', `checkpoint ${id} belongs to job ${job.deputy.pid}, which still runs`);
     await this.#store.remove(id);
+    this.#trimLogs();
   }
 
   /**
@@ -199,9 +215,12 @@ export class Checkpoints implements JobHook {
       return hint && `the job did not succeed, so ${hint}`;
     }
     if (job.lastSave === undefined && job.options.resumes === undefined) return undefined;
-    checkpoints?.remove(checkpointIdOf(job)).catch((error: unknown) => {
-      if (!stop.aborted) event('job.trouble', messageOf(error));
-    });
+    checkpoints
+      ?.remove(checkpointIdOf(job))
+      .then(() => this.#trimLogs())
+      .catch((error: unknown) => {
+        if (!stop.aborted) event('job.trouble', messageOf(error));
+      });
     return undefined;
   }
 
@@ -216,6 +235,13 @@ export class Checkpoints implements JobHook {
     if (newest?.job === id && delivered.length > 0 && endOf(job)?.status === STOPPED_STATUS)
       await this.#store.amend(newest, { delivered });
     return [oldest?.job === id ? oldest.generation : 0, job.lastGeneration];
+  }
+
+  #trimLogs(): void {
+    const { undo, checkpoints, event } = this.#home;
+    undo
+      ?.trim((id) => (this.#saving.has(id) ? 0 : firstNeededLog(checkpoints?.get(id))))
+      .catch((error: unknown) => event('job.trouble', `cannot remove an undo log: ${messageOf(error)}`));
   }
 
   get #store(): CheckpointStore {

@@ -1,52 +1,18 @@
-// Records the outputs that a job is likely to rename, and finds them again before a resume.
+// Finds the outputs that a job has renamed since a checkpoint of an earlier release, which has no undo log.
 // See "Renamed outputs" in docs/internals/checkpoints.md.
 import { textOf } from '../../../../common/base/byte-text.ts';
 import { isSetAside, isUnfinishedName } from '../../../../common/guesses/file-names.ts';
-import type { HeldFile } from '../../../../common/model/job/guest.ts';
 import type { JobSpec } from '../../../../common/model/job/job-spec.ts';
 import type { FileContents, FileState, UserFiles } from '../user-files.ts';
-import type { Checkpoint, SavedFile } from './checkpoint-store.ts';
+import { type Checkpoint, hasRunOn, type SavedFile } from './checkpoint-store.ts';
 
-/**
- * The job stands still while these outputs are read, so they share this amount.
- * docs/reference/checkpoint-limits.md states it.
- */
+/** The checksums of such a checkpoint were made with this limit. */
 const MAX_READ_BYTES = 2 ** 30;
 
 /** A file that begins with the saved contents: the renamed one, or an earlier resume's copy under the saved name. */
 export interface Source {
   readonly path: string;
   readonly identity: string;
-}
-
-/** Adds `unfinished` to the files that a resume may recreate. Call it while the job is stopped. */
-export async function withUnfinished(
-  userFiles: UserFiles,
-  spec: JobSpec,
-  files: readonly SavedFile[],
-  held: readonly HeldFile[],
-): Promise<SavedFile[]> {
-  const written = new Map(held.filter(({ isWriteOnly }) => isWriteOnly).map((file) => [file.path, file]));
-  const hasOneName = (file: SavedFile) => !files.some((other) => other !== file && other.identity === file.identity);
-  const outputs = files
-    .filter(({ path }) => written.has(path) && isUnfinishedName(path) && !isInherited(spec, path))
-    .filter(hasOneName);
-  let left = MAX_READ_BYTES;
-  const read = outputs.toSorted((a, b) => a.size - b.size).filter(({ size }) => (left -= size) >= 0);
-  // A slow disk must not cost the checkpoint, which is good until the rename.
-  const sums = await userFiles.digest(spec.user, read.map(wholeContents)).catch(() => []);
-  return files.map((file) => {
-    if (!outputs.includes(file)) return file;
-    const sum = sums[read.indexOf(file)];
-    const appends = written.get(file.path)?.appends === true;
-    return { ...file, unfinished: { appends, ...(sum !== undefined && { sum }) } };
-  });
-}
-
-/** A job does not know the name of a file that its caller has opened, so it would not repeat a rename. */
-function isInherited({ stdio, extras = [] }: JobSpec, path: string): boolean {
-  const kinds = [...stdio, ...extras.map(({ kind }) => kind)];
-  return kinds.some((kind) => typeof kind === 'object' && 'path' in kind && kind.path === path);
 }
 
 function wholeContents({ path, size }: Pick<SavedFile, 'path' | 'size'>): FileContents {
@@ -59,13 +25,14 @@ function wholeContents({ path, size }: Pick<SavedFile, 'path' | 'size'>): FileCo
  */
 export async function sourceOf(
   userFiles: UserFiles,
-  { spec, copies, delivered, wasResumed }: Checkpoint,
+  checkpoint: Checkpoint,
   file: SavedFile,
   now: FileState | 'other' | 'missing' = 'missing',
 ): Promise<Source | string | undefined> {
+  const { spec, copies } = checkpoint;
   if (file.unfinished === undefined || now === 'other') return undefined;
   // A job that has not run since `--stop` has renamed nothing, and would not repeat its user's rename.
-  if (delivered !== undefined && wasResumed !== true) return undefined;
+  if (!hasRunOn(checkpoint)) return undefined;
   const ownCopies = copies?.[file.path] ?? [];
   if (now !== 'missing' && !ownCopies.includes(now.identity)) return undefined;
   const wanted = { formerPath: file.path, identities: [file.identity, ...ownCopies], cwd: spec.cwd };

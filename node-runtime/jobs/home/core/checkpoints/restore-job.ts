@@ -13,6 +13,7 @@ import { cpuNeedAfterMove } from '../job-cpu.ts';
 import { imageCapacity } from '../transfer/image-capacity.ts';
 import { bestCandidates, type Candidate, type Need, placementObstacles } from '../start/placement.ts';
 import type { Checkpoint } from './checkpoint-store.ts';
+import type { Undo } from './undo.ts';
 import { hasEnded } from '../../../job/core/job-state.ts';
 
 export type RestoreDeps = SpecDeps &
@@ -25,6 +26,8 @@ export interface RestoreFailure {
   readonly isRestore?: boolean;
   /** The stored images cannot be read, or have a wrong checksum. */
   readonly isDamaged?: boolean;
+  /** The files could not be prepared, which no other member changes. */
+  readonly isFinal?: boolean;
 }
 
 /**
@@ -73,13 +76,13 @@ export async function restoreOn(
   job: Job,
   checkpoint: Checkpoint,
   member: string,
+  undo: Pick<Undo, 'takeBack' | 'commit'>,
 ): Promise<RestoreFailure | undefined> {
-  let reached: 'nothing' | 'images' | 'go' = 'nothing';
+  let reached: 'nothing' | 'images' | 'files' | 'go' = 'nothing';
   const step = unlessEnded(job);
   try {
     await home.staleCopies.untilCleared(job, member);
     const restoredPids = checkpoint.dump.tasks.map(({ pid }) => pid);
-    // Even at home the copy uses homefs, because CRIU must not open the job's files as root.
     await step(() => home.life.chooseHost(job, member, { isCleared: true, local: false, restoredPids }));
     const [host, ref, { generation, token }] = [home.host(member), currentRef(home.self, job), job];
     await step(() => host.reserve(ref, reservationFor(home, job, checkpoint, token)));
@@ -87,10 +90,13 @@ export async function restoreOn(
     await step(() => host.prepare(ref, spec));
     reached = 'images';
     await step(async () => home.checkpoints?.send(checkpoint, ref, { overlay: member, generation, token }));
-    const dump = dumpOf(checkpoint);
-    if ((await step(() => host.restore(ref, spec, token, dump))) === 'queued') await step(() => host.prepared(ref));
+    reached = 'files';
+    await step(() => undo.takeBack());
+    reached = 'images';
+    await step(() => host.restore(ref, spec, token, dumpOf(checkpoint)));
     await step(() => routeToHost(home, job));
     await step(() => home.relay.expect(job));
+    await step(() => undo.commit());
     reached = 'go';
     for (const hook of home.hooks) hook.restored?.(job);
     await step(() => host.go(ref));
@@ -101,6 +107,7 @@ export async function restoreOn(
   } catch (error) {
     home.stop.throwIfAborted();
     if (!hasEnded(job)) await home.life.dropHost(job, { runs: reached === 'go' });
+    if (reached === 'files') return { text: messageOf(error), isFinal: true };
     const code = error instanceof PlumpError ? error.code : undefined;
     return {
       text: `${home.liveness.name(member)}: ${messageOf(error)}`,
@@ -111,7 +118,7 @@ export async function restoreOn(
 }
 
 /** The record of the dump, as the `restore` step needs it. Its PID counter is left out, because the job has a new range. */
-export function dumpOf({ dump: { nextPid: _nextPid, ...dump } }: Checkpoint): DumpRecord {
+export function dumpOf({ dump: { nextPid: _nextPid, outsidePort: _port, ...dump } }: Checkpoint): DumpRecord {
   // Tasks that were stopped at the checkpoint run again: the signal that continued them since is not repeated.
   const quiet = { ...dump.quiet, stopped: [] };
   // No server holds the checkpoint's locks any more, so their tickets are void.

@@ -162,7 +162,8 @@ async function transfer(
   const takenAt = home.clock.wall();
   const sent = runStep('send', () => host.send(ref, images));
   const save = async () => (home.files ? await saveFiles(home.files, job, placedFiles(home, job, files)) : {});
-  const [, saved] = await settleBoth(sent, save());
+  const beginLog = async () => await home.undo?.begin(job.spec.user, checkpointIdOf(job), job.id);
+  const [, [saved, log]] = await settleBoth(sent, settleBoth(save(), beginLog()));
   const { id, spec, options, usedMs } = job;
   const attempt = { job: id, generation: to.generation, token: to.token };
   return {
@@ -176,6 +177,7 @@ async function transfer(
     usage: usageToResume(job, takenAt),
     dump,
     ...saved,
+    ...(log !== undefined && { undo: { files: log, output: log } }),
   };
 }
 

@@ -19,13 +19,15 @@ import {
   unlessEnded,
 } from './restore-job.ts';
 import { changedFile } from './saved-files.ts';
+import { checkUndo } from './undo.ts';
+import type { UndoReport } from '../undo-logs.ts';
 
 /** One failure may be the member's. After this many the checkpoint counts as unusable. */
 const MAX_FAILED_RESTORES = 2;
 /** The job may be frozen meanwhile, so a large cluster is not tried to its end. */
 const MAX_MEMBERS = 5;
 
-export type TrialDeps = RestoreDeps & Uses<'files'>;
+export type TrialDeps = RestoreDeps & Uses<'files' | 'undo'>;
 
 /** A trial that has worked, or that no member could do. */
 export type TrialReport = { readonly tested: true } | { readonly tested: false; readonly untestedBecause: string };
@@ -36,8 +38,7 @@ export async function trialRestore(
   job: Job,
   checkpoint: Checkpoint,
 ): Promise<TrialReport | { readonly failure: string }> {
-  // A checkpoint with an edited input or a begun output is worth keeping, because its user can still resume it.
-  const change = home.files && (await changedFile(home.files, checkpoint, { acceptsEdits: true, acceptsBegun: true }));
+  const change = await lastingChange(home, job, checkpoint);
   if (change !== undefined && !hasEnded(job)) return { failure: `the new checkpoint cannot be resumed: ${change}` };
   const { members, reasons } = await membersFor(home, job, checkpoint);
   const failures: string[] = [];
@@ -48,8 +49,32 @@ export async function trialRestore(
     (failure.isRestore ? failures : reasons).push(failure.text);
     if (failures.length >= MAX_FAILED_RESTORES) break;
   }
+  // A resume would undo that first, which a trial cannot.
+  if (failures.length > 0 && (await hasMovedFiles(home, job, checkpoint)))
+    return { tested: false, untestedBecause: 'the job has removed or renamed its files since' };
   if (failures.length > 0) return { failure: `the trial restore of the new checkpoint failed on ${failures[0]}` };
   return { tested: false, untestedBecause: reasons.slice(-MAX_MEMBERS).join('; ') || 'no member can take it' };
+}
+
+async function loggedFiles(
+  home: TrialDeps,
+  job: Job,
+  checkpoint: Checkpoint,
+): Promise<UndoReport['files'] | undefined> {
+  // A log that is given up meanwhile can end its reader.
+  return (await checkUndo(home, checkpoint, { user: job.spec.user, keepsOutput: true }).catch(() => undefined))?.files;
+}
+
+/** A checkpoint with an edited input is worth keeping. The job's own changes are in its log before they are visible. */
+async function lastingChange(home: TrialDeps, job: Job, checkpoint: Checkpoint): Promise<string | undefined> {
+  const check = async (undone?: UndoReport['files']) =>
+    home.files && (await changedFile(home.files, checkpoint, { acceptsEdits: true, undone }));
+  return (await check()) && (await check(await loggedFiles(home, job, checkpoint)));
+}
+
+async function hasMovedFiles(home: TrialDeps, job: Job, checkpoint: Checkpoint): Promise<boolean> {
+  const change = home.files && (await changedFile(home.files, checkpoint, { acceptsEdits: true }));
+  return change !== undefined && (await lastingChange(home, job, checkpoint)) === undefined;
 }
 
 /** Home comes first, because it has the images. `--on` does not count, since it only says where the program runs. */
@@ -67,7 +92,9 @@ async function membersFor(home: TrialDeps, job: Job, checkpoint: Checkpoint) {
 }
 
 function standInsOf({ files = [] }: Checkpoint): { path: string; mode: number }[] {
-  return files.flatMap(({ path, mode, unfinished }) => (unfinished?.sum && mode !== undefined ? { path, mode } : []));
+  return files.flatMap(({ path, mode, isCode, input }) =>
+    !isCode && input === undefined && mode !== undefined ? { path, mode } : [],
+  );
 }
 
 /** Returns undefined if the member has restored the checkpoint. */
@@ -89,8 +116,7 @@ async function trialOn(
     await step(() => host.prepare(ref, spec));
     await step(async () => home.checkpoints?.send(checkpoint, ref, { overlay: member, generation, token }));
     isRestoring = true;
-    const restored = await step(() => host.restore(ref, spec, token, dumpOf(checkpoint)));
-    if (restored === 'queued') await step(() => host.prepared(ref));
+    await step(() => host.restore(ref, spec, token, dumpOf(checkpoint)));
     return undefined;
   } catch (error) {
     home.stop.throwIfAborted();

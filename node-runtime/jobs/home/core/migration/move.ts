@@ -1,12 +1,7 @@
 // Coordinates one migration up to its commit point. See "Steps" in docs/internals/migration.md.
 import { textOf } from '../../../../common/base/byte-text.ts';
 import { messageOf, PlumpError } from '../../../../common/base/errors.ts';
-import {
-  type DumpRecord,
-  type ImageTarget,
-  QUEUE_TICKET,
-  type Reservation,
-} from '../../../../common/model/job/guest.ts';
+import type { DumpRecord, ImageTarget, Reservation } from '../../../../common/model/job/guest.ts';
 import type { HomeMount, JobSpec } from '../../../../common/model/job/job-spec.ts';
 import type { MoveReport } from '../../../../common/model/job/job.ts';
 import { obstaclesOf, Refusal } from '../../../../common/model/obstacles/refusal.ts';
@@ -55,8 +50,7 @@ export async function moveJob(home: MoveDeps, job: Job, to: string, options: Mov
     await abortMove(home, job);
     throw error;
   }
-  const holdsLocks = (record.homeLocks ?? []).some(({ file }) => file === QUEUE_TICKET);
-  await finishMove(home, job, { steps, holdsLocks });
+  await finishMove(home, job, steps);
   const { bytes, frozenMs } = record;
   return {
     id: job.id,
@@ -136,7 +130,7 @@ async function prepare(home: MoveDeps, job: Job, move: Move, options: MoveOption
   return { spec, widen, images: { ...images, rounds, ...(adapt && { adapt }) } };
 }
 
-/** The steps from `hold` to `lock`. Afterwards the source and the target each have a complete, stopped copy. */
+/** The steps from `hold` to `restore`. Afterwards the source and the target each have a complete, stopped copy. */
 async function transfer(
   home: MoveDeps,
   job: Job,
@@ -160,10 +154,7 @@ async function transfer(
   const restored = target.restore(targetRef, spec, token, record);
   // The target is not to blame if restore fails because the job watches a disk that home has unmounted.
   const isTargetLiable = lostMounts(job, spec.mounts).length === 0;
-  if ((await runStep('restore', isTargetLiable ? blameTarget(job, restored) : restored)) === 'queued') {
-    await runStep('unlock', source.unlock(sourceRef, generation));
-    await runStep('lock', blameTarget(job, target.prepared(targetRef)));
-  }
+  await runStep('restore', isTargetLiable ? blameTarget(job, restored) : restored);
   return record;
 }
 

@@ -8,6 +8,7 @@ import type { Uses } from '../home-parts.ts';
 import { currentRef, type Job, moveOf } from '../../../job/core/job.ts';
 import { bestCandidates, type Candidate, criuObstacles, type Need, placementObstacles } from '../start/placement.ts';
 import { FairSemaphore } from '../start/fair-semaphore.ts';
+import { placesWithRequested } from '../start/start-offers.ts';
 import { barOn } from '../batch/batch-bars.ts';
 import { mayBeOn, moveObstacle, unlikeCpuObstacles } from '../start/constraints.ts';
 import { needOfMove } from './move-need.ts';
@@ -17,7 +18,7 @@ import { Steps } from '../transfer/steps.ts';
 import { hasEnded, isStarting } from '../../../job/core/job-state.ts';
 import { JobLocks } from './job-lock.ts';
 
-type Deps = MoveDeps & Uses<'random' | 'places' | 'settings'>;
+type Deps = MoveDeps & Uses<'random' | 'places' | 'settings' | 'notes'>;
 
 /** The maximum number of waiting migrations per member, and of stored reports. */
 const MAX_WAITING = 256;
@@ -174,7 +175,8 @@ export class Mover {
       name: candidate.name,
       obstacles: this.#obstaclesAt(job, candidate, need),
     }));
-    return whyView(reasons, members);
+    const waits = this.#home.notes?.waitOf(job);
+    return { ...whyView(reasons, members), ...(waits !== undefined && { waits }) };
   }
 
   /** A job may always return home, whatever its mask says. */
@@ -185,12 +187,14 @@ export class Mover {
 
   async #targets(job: Job, to: Destination): Promise<Candidate[]> {
     const { places, random, liveness } = this.#home;
-    const all = await places();
+    const lock = this.locks.of(job);
+    const all = await (lock.isRequested && to !== 'best'
+      ? placesWithRequested(this.#home, job, ({ overlay }) => overlay === to.member && !lock.isUrgent)
+      : places());
     const reasons = await this.#cantmove(job, all);
     if (reasons.length > 0) throw new Refusal(reasons);
     // A job that is rescued or evicted may go to a member with fewer CPUs than it reserves.
-    const { isRequested, isUrgent } = this.locks.of(job);
-    const cores = isRequested && !isUrgent ? job.spec.cores : undefined;
+    const cores = lock.isRequested && !lock.isUrgent ? job.spec.cores : undefined;
     if (to === 'best') {
       const allowed = all.filter(({ overlay }) => overlay !== job.host && mayBeOn(this.#home, job, overlay));
       const others = allowed.filter((candidate) => barOn(candidate, job.batchBars) === undefined);

@@ -6,6 +6,7 @@ import { CPU_KINDS } from '../../../../common/model/obstacles/member-kinds.ts';
 import { obstaclesOf, summaryOf } from '../../../../common/model/obstacles/refusal.ts';
 import type { Uses } from '../home-parts.ts';
 import { currentRef, type Job } from '../../../job/core/job.ts';
+import { hasJustGoneOn } from '../batch/next-commands.ts';
 import { coresObstacles } from '../start/placement.ts';
 import { moveObstacle } from '../start/constraints.ts';
 import { TargetError } from './move.ts';
@@ -48,6 +49,8 @@ export async function offload(
   // `busy` rather than `stays`, because the job may go to another member and needs no cooldown.
   if (request.why !== 'leave' && home.balance?.allows(request.to) === false)
     return { outcome: 'busy', text: `its home avoids ${home.liveness.name(request.to)} after a recent failure` };
+  if (!isUrgentReason(request.why) && hasJustGoneOn(job, home.clock.wall()))
+    return { outcome: 'busy', text: 'its present command has only just begun' };
   const before = job.lastGeneration;
   try {
     const { stillMs } = await mover.move(job, { member: request.to, given: request });

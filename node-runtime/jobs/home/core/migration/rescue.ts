@@ -91,9 +91,12 @@ export class Rescue implements JobHook {
 
   /** Ends all processes, because a script would ignore the death of one, and could end with 0. */
   #fail(job: Job, hold: Hold, obstacle: string): Promise<void> {
-    const { ending, members } = this.#home;
+    const { ending, members, liveness } = this.#home;
     const cause = `${causeOf(hold)}, and the job cannot come home (${obstacle})`.slice(0, MAX_CAUSE_LENGTH);
-    const advice = sigillAdvice(job, SIGILL_STATUS, members());
+    const advice =
+      hold.reason === 'container'
+        ? `run it with --not ${liveness.name(job.host)}`
+        : sigillAdvice(job, SIGILL_STATUS, members());
     return ending.end(job, { status: SIGILL_STATUS, text: advice === undefined ? cause : `${cause}: ${advice}` });
   }
 
@@ -111,6 +114,7 @@ export class Rescue implements JobHook {
 
 function causeOf({ reason, file }: Hold): string {
   if (reason === 'instruction') return `${file || 'its program'} has met an illegal instruction`;
+  if (reason === 'container') return 'it starts a container, whose programs could miscount without LZCNT or TZCNT';
   return findingText({ trait: reason, file });
 }
 

@@ -14,13 +14,10 @@ const POLL_INTERVAL_MS = 500;
  * @returns undefined if the request need not wait
  */
 export function awaitEarlierTries(home: TriesDeps, request: StartRequest): Promise<unknown> | undefined {
-  const isEnding = (job: Job) => awaitedTermination(job) !== undefined;
-  const isCutOff = (job: Job) => isOwnedByHost(job) && (isEnding(job) || home.isSilent(job.host));
-  const mayWrite = (job: Job) => job.staleCopies.some((copy) => home.staleCopies.mayStillWrite(job, copy));
-  if (!triesAt(home, request).some((job) => isCutOff(job) || mayWrite(job))) return undefined;
+  if (!mustAwaitEarlierTries(home, request)) return undefined;
   const awaited = new Set<string>();
   const isOver = () => {
-    for (const job of triesAt(home, request).filter(isCutOff)) {
+    for (const job of triesAt(home, request).filter((each) => isCutOff(home, each))) {
       const host = home.liveness.name(job.host);
       if (!isEnding(job) && !awaited.has(job.id))
         request.onWarning?.(
@@ -28,9 +25,25 @@ export function awaitEarlierTries(home: TriesDeps, request: StartRequest): Promi
         );
       awaited.add(job.id);
     }
-    return !triesAt(home, request).some((job) => (awaited.has(job.id) && !hasEnded(job)) || mayWrite(job));
+    return !triesAt(home, request).some((job) => (awaited.has(job.id) && !hasEnded(job)) || mayWrite(home, job));
   };
   return pollUntil(isOver, { clock: home.clock, intervalMs: POLL_INTERVAL_MS, signal: request.withdrawn });
+}
+
+export function mustAwaitEarlierTries(home: TriesDeps, request: StartRequest): boolean {
+  return triesAt(home, request).some((job) => isCutOff(home, job) || mayWrite(home, job));
+}
+
+function isEnding(job: Job): boolean {
+  return awaitedTermination(job) !== undefined;
+}
+
+function isCutOff(home: TriesDeps, job: Job): boolean {
+  return isOwnedByHost(job) && (isEnding(job) || home.isSilent(job.host));
+}
+
+function mayWrite({ staleCopies }: TriesDeps, job: Job): boolean {
+  return job.staleCopies.some((copy) => staleCopies.mayStillWrite(job, copy));
 }
 
 function triesAt({ table }: TriesDeps, { options: { task }, spec }: StartRequest): Job[] {

@@ -1,4 +1,5 @@
 // Creates the record of a job from a start request.
+import type { GuestUsage } from '../../../../common/model/job/guest.ts';
 import type { JobSpec } from '../../../../common/model/job/job-spec.ts';
 import type { HomeDeps } from '../home-deps.ts';
 import type { JobTable } from '../job-table.ts';
@@ -9,6 +10,15 @@ import { pinnedObstacles, staysHome } from './placement.ts';
 import type { Obstacle } from '../../../../common/model/obstacles/obstacle.ts';
 
 type Deps = Pick<HomeDeps, 'settings' | 'self' | 'clock' | 'newToken'> & { readonly table: JobTable };
+
+/** What a deputy adds to the request for a command that its own job is to run next. */
+export interface NextCommand {
+  /** The number of commands that the job has run. */
+  readonly number: number;
+  /** The PID that the job has handed out last, and what it has used so far. Both come from its host. */
+  readonly lastPid: number;
+  readonly usage?: Pick<GuestUsage, 'cpuMs' | 'residentBytes'>;
+}
 
 /** A user's request to run a program. */
 export interface StartRequest {
@@ -29,6 +39,9 @@ export interface StartRequest {
   readonly usage?: JobUsage;
   /** The PID of its batch's previous try at the job. */
   readonly retryOf?: number | undefined;
+  readonly next?: NextCommand | undefined;
+  /** For a job that may run further commands. It changes when a mount is replaced by another one with the same path. */
+  readonly mountTable?: number;
   /** When the deputy first sent the request, perhaps to an earlier agent, on the wall clock. */
   readonly askedAt?: number | undefined;
   /** Aborts if the deputy disconnects. */
@@ -53,12 +66,15 @@ export function newJob(
 ): Job {
   const network = hostNetwork ? 'host' : { address: lane?.address ?? address() };
   const pinned = pinnedObstacles({ ...requested, network }, options.nomig, used);
+  // A host can write the script whose text pins a job, so a pin must not give a confined job all files.
+  const stays = requested.user.grant === undefined && staysHome(pinned, options.where);
   const spec: JobSpec = {
     ...requested,
     network,
     orphanMs: Math.max(settings().orphanTtlMs, options.lostTtlMs),
-    // A host can write the script whose text pins a job, so a pin must not give a confined job all files.
-    stays: requested.user.grant === undefined && staysHome(pinned, options.where),
+    stays,
+    // The copies of a captured tree need the PIDs of its originals.
+    ...(stays && isCapture !== true && { hasHomePids: true }),
   };
   let id = lane?.id ?? newToken().slice(0, 8);
   while (table.get(id) !== undefined) id = newToken().slice(0, 8);

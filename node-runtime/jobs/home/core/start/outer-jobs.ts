@@ -34,7 +34,7 @@ export function outerBlocker(job: Job, all: readonly Job[], limit: number): stri
   if (given !== undefined) return `has ${given[0]}`;
   const pin = pinned.find(({ kind }) => !['outer-job', 'uses-store', 'submits-jobs'].includes(kind));
   if (pin !== undefined) return `cannot migrate: ${pin.text}`;
-  if (!job.local || !(isStarting(job) || job.state.name === 'running')) return 'is migrating';
+  if (job.moves > 0 || !(isStarting(job) || job.state.name === 'running')) return 'is migrating';
   const isTooMany = !isOuter(job) && all.filter(isOuter).length + 1 > MAX_OUTER_SHARE * limit;
   return isTooMany ? 'is one of too many jobs that start jobs' : undefined;
 }

@@ -37,6 +37,8 @@ const OWN_WINDOW = { behind: 1 / 32, ahead: 1 / 8 } as const;
 const CLEARANCE = { fromRanges: 1 / 6, fromProcesses: 1 / 32 } as const;
 /** Fewer PIDs count as this many, or a single one would rule out a third of the starts. */
 const MIN_AVOIDED = 16;
+/** A job that uses no more than this part of all PIDs leaves the ranges of the last 2,700 jobs alone. */
+const REUSE_SHARE = 1 / 16_384;
 
 /**
  * Takes the next start of the sequence that is clear of other PIDs, or else the best of those that it has tried.
@@ -64,6 +66,14 @@ export function takePidRange(space: PidSpace, jobs: readonly PidUser[], members:
   }
   space.position = position;
   return best.start;
+}
+
+/** Whether the PIDs of a further command would still lie far from those of other jobs, on any member. */
+export function hasPidsLeft({ spec, host }: Job, lastPid: number, members: readonly NodeView[]): boolean {
+  const involved = members.filter(({ self, overlay }) => self || overlay === host);
+  const limit = Math.min(lowestPidMax(members), ...involved.map(({ pidMax = DEFAULT_PID_MAX }) => pidMax));
+  const used = lastPid + 1 - (spec.firstPid ?? 0);
+  return used >= 0 && used < limit * REUSE_SHARE;
 }
 
 /** A member that restores no jobs does not count, because it shortens the start of a new job by itself. */

@@ -15,8 +15,10 @@ import { bestCandidates, type Candidate, coresObstacles, placementObstacles } fr
 
 /** What a job without `--mem` reserves, and the minimum otherwise. A node with the minimum RAM offers about 15 MB. */
 const DEFAULT_MEMORY_BYTES = 8 * 2 ** 20;
-/** How a start waits for a requested member that is slow rather than dead. */
+/** How a start or a migration waits for a requested member that is slow rather than dead. */
 export const SLOW_MEMBER_POLL = { intervalMs: 500, timeoutMs: 30_000 } as const;
+
+type Member = Pick<Candidate, 'overlay'>;
 
 /** A member to try, with the id of its balancer's reservation, if any. */
 export interface Offer {
@@ -102,16 +104,25 @@ function byPolledLoad(home: OfferDeps): OfferSource {
   };
 }
 
+async function availableCandidates(home: OfferDeps, job: Job): Promise<readonly Candidate[]> {
+  if (!isSentAway(home, job)) return await home.places(startsAtHome(home, job) ? ({ self }) => self : undefined);
+  const isAllowed = ({ overlay }: Member) => mayBeOn(home, job, overlay);
+  return await placesWithRequested(home, job, isAllowed, isAllowed);
+}
+
 /**
  * The members that answer. If no requested member does, this retries while any of them is still living: a busy
  * member is suspect only briefly, and a dead one is declared dead within seconds.
  */
-async function availableCandidates(home: OfferDeps, job: Job): Promise<readonly Candidate[]> {
-  if (!isSentAway(home, job)) return await home.places(startsAtHome(home, job) ? ({ self }) => self : undefined);
-  const isAllowed = ({ overlay }: { overlay: string }) => mayBeOn(home, job, overlay);
-  const mayReturn = () => home.members().some((member) => isAllowed(member) && isLiving(member));
+export async function placesWithRequested(
+  home: Uses<'clock' | 'stop' | 'members' | 'places'>,
+  job: Job,
+  isRequested: (member: Member) => boolean,
+  among?: (member: Member) => boolean,
+): Promise<readonly Candidate[]> {
+  const mayReturn = () => home.members().some((member) => isRequested(member) && isLiving(member));
   let places: readonly Candidate[] = [];
-  const isOver = async () => (places = await home.places(isAllowed)).some(isAllowed) || !mayReturn() || hasEnded(job);
+  const isOver = async () => (places = await home.places(among)).some(isRequested) || !mayReturn() || hasEnded(job);
   await pollUntil(isOver, { ...SLOW_MEMBER_POLL, clock: home.clock, signal: home.stop });
   return places;
 }

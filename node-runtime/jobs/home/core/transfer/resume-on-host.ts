@@ -10,7 +10,7 @@ export type ResumeDeps = Uses<
 >;
 
 /**
- * Asks the host to relock, repair and resume the job. The job stays stopped until the host answers. If it never does,
+ * Asks the host to repair and resume the job. The job stays stopped until the host answers. If it never does,
  * the host watch ends the job, which also ends this call. Recovery repeats this if the agent was killed in between.
  */
 export async function resumeOnHost(home: ResumeDeps, job: Job): Promise<void> {

@@ -98,10 +98,6 @@ static void apply(const struct inotify_event *event, struct node *node, struct n
 	} else {
 		note_change(node, (event->mask & ~IN_ISDIR) == IN_ATTRIB ? ATTRIBUTES_ONLY : WITH_CONTENTS);
 	}
-	struct file_state state;
-	if (node != own && node->follows_size && node->handle_count > 0 && node_state(node, &state) == 0 &&
-	    state.attributes.size != node->cache->reported_size)
-		invalidate_size(node);
 	int is_mode_of_directory = event->len == 0 && (event->mask & IN_ATTRIB) && S_ISDIR(node->identity.type);
 	if (is_mode_of_directory)
 		check_search_permission(node);

@@ -113,7 +113,7 @@ uint8_t cache_rights(const struct node *node);
 
 /* --- The server tells the host something. --- */
 
-/* The server has read these attributes for the host. `permissions` has the user's R_OK, W_OK and X_OK. */
+/* The server has read these attributes for the host. `permissions` has R_OK, W_OK, X_OK and RIGHT_NO_XATTRS. */
 void cache_on_described(struct node *node, const struct fuse_attr *attributes, uint8_t permissions, int is_watched);
 
 /* A reply carries these attributes. Some descriptions only update the rights, and are not sent. */

@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "../confined/grant-paths.h"
@@ -23,6 +24,7 @@ static uint8_t permissions_of(const struct node *node)
 	uint8_t permissions = 0;
 	for (int bit = X_OK; bit <= R_OK; bit *= 2)
 		permissions |= access(FD_PATH(node->fd), bit) == 0 ? bit : 0;
+	permissions |= listxattr(FD_PATH(node->fd), NULL, 0) == 0 ? RIGHT_NO_XATTRS : 0;
 	return is_readable_in_grant(node) ? permissions : permissions & ~R_OK;
 }
 

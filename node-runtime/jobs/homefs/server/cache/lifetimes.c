@@ -59,7 +59,7 @@ struct node *node_adopt(struct node *parent, int fd)
 		node->fd = fd;
 	} else {
 		/* One node serves all hard links of a file. */
-		if (has_wider_grant(node, fd))
+		if (has_wider_grant(node, fd, state.attributes.nlink))
 			dup2(fd, node->fd);
 		close(fd);
 	}

@@ -58,17 +58,35 @@ static unsigned waiting_count;
 static uint64_t read_count;
 
 /* A directory cannot be mapped, so its stamp is proof enough. */
-void proofs_note_listing(struct node *node)
+static uint64_t listing_stamp(struct node *node)
 {
 	struct file_state state;
 	int is_old = node_state(node, &state) == 0 && is_older((int64_t)state.attributes.ctime, TIMESTAMP_STEP_S);
-	cache_on_listed(node, is_old ? stamp_of(&state.attributes) : 0);
+	return is_old ? stamp_of(&state.attributes) : 0;
+}
+
+uint64_t proofs_note_listing(struct node *node)
+{
+	uint64_t stamp = listing_stamp(node);
+	cache_on_listed(node, stamp);
+	return stamp;
 }
 
 static void drop_contents(struct node *node)
 {
 	if (!programs_is_retired(node))
 		invalidate_node(node, WITH_CONTENTS);
+}
+
+/* The kernel adds the part to the listing that all tasks share, but uses no listing that has lost its first page. */
+void proofs_note_kept_listing(struct node *node, uint64_t stamp, struct ticket *ticket)
+{
+	int is_current = stamp != 0 && stamp == listing_stamp(node);
+	if (!is_current) {
+		drop_contents(node);
+		ticket->flags |= FLAG_ORDERED;
+	}
+	cache_on_listed(node, is_current ? stamp : 0);
 }
 
 static int compare(struct work *work)
@@ -244,4 +262,25 @@ int proofs_check(struct node *node, uint64_t stamp, const struct ticket *ticket,
 	if (is_first)
 		lead(proof);
 	return NO_REPLY;
+}
+
+/*
+ * Once its pages are clean, a store changes a file's stamp, so an old file is checked only once. Some file systems do
+ * not promise that, and there it is checked each time.
+ */
+void proofs_check_now(struct node *node, int fd)
+{
+	const struct cached_contents *cached = &node->cache->contents;
+	struct file_state state;
+	if (!cache_has_contents(node) || node_state(node, &state) < 0)
+		return;
+	uint64_t stamp = stamp_of(&state.attributes);
+	if (stamp == cached->quiet_stamp || stamp == node->settled_stamp)
+		return;
+	if (is_older((int64_t)state.attributes.ctime, WRITTEN_BACK_S) && volumes[node->volume].dates_mapped_writes &&
+	    sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE) == 0)
+		node->settled_stamp = stamp;
+	if (cached->pending_reads > 0 || !is_worth_comparing(node, 1) ||
+	    !extents_match(fd, cached->extents, cached->count))
+		drop_contents(node);
 }

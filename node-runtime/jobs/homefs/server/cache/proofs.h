@@ -5,8 +5,11 @@
 #include "../../extents.h"
 #include "../request.h"
 
-/* Call it before the host gets a part of a listing that it caches. */
-void proofs_note_listing(struct node *node);
+/* Call it before the host gets a part of a listing that it caches. Returns the directory's stamp, or 0. */
+uint64_t proofs_note_listing(struct node *node);
+
+/* The same for a part that was read earlier, when that function returned `stamp`. */
+void proofs_note_kept_listing(struct node *node, uint64_t stamp, struct ticket *ticket);
 
 /*
  * Call these when the host opens and closes a file for reading. The first drops large contents that have cost more
@@ -24,5 +27,8 @@ void proofs_end_read(struct node *node, uint64_t number, const struct extent *ex
  * for that. Returns the reply's length, or NO_REPLY if it follows later. `out` is NULL for a lock.
  */
 int proofs_check(struct node *node, uint64_t stamp, const struct ticket *ticket, const struct fuse_open_out *out);
+
+/* The same without waiting, for a file that a job may have mapped while it takes some other file's lock. */
+void proofs_check_now(struct node *node, int fd);
 
 #endif

@@ -1,4 +1,4 @@
-/* Checks each request of a confined host, and notes the refusals. */
+/* Checks each request of a host against the user's rules, and notes the refusals. */
 #define _GNU_SOURCE
 #include "confinement.h"
 
@@ -11,6 +11,8 @@
 
 #include "../../landlock.h"
 #include "../notes.h"
+#include "../repeats/logging.h"
+#include "defaults.h"
 #include "grant-paths.h"
 #include "links.h"
 
@@ -18,8 +20,8 @@ enum { EXCHANGE = 2 };
 
 void confinement_start(void)
 {
-	if (rule_count > 0)
-		landlock_restrict_self(notes_directory);
+	if (rule_count > 0 && !grant_is_default())
+		landlock_restrict_self(notes_directory, logs_directory);
 }
 
 /* Python and Java write these on the side, and no result depends on them. */
@@ -34,10 +36,18 @@ static void note(const struct request *request, const char *kind, const char *pa
 		note_add(request->head->gid, kind, path);
 }
 
-/* By hiding a path, the user has said that her jobs can do without it. */
+/*
+ * By hiding a path, a confined user has said that her jobs can do without it. A refusal to root fails only a restore,
+ * after which the job goes on where it was.
+ */
 static int refuse(const struct request *request, const char *kind, const char *path)
 {
-	if (strcmp(kind, "read") == 0 || (!is_harmless(path) && grant_kind_of(path) != RULE_HIDE))
+	if (grant_is_default() && request->head->uid != getuid())
+		return -EACCES;
+	if (grant_is_default() && defaults_is_optional(path))
+		note(request, "optional", path);
+	else if (strcmp(kind, "read") == 0 ||
+	         (!is_harmless(path) && (grant_is_default() || grant_kind_of(path) != RULE_HIDE)))
 		note_failure(request->head->gid, kind, path);
 	return -EACCES;
 }
@@ -54,36 +64,72 @@ static int check_hard_link(const struct request *request, const struct node *old
 {
 	char directory[PATH_BYTES];
 	int result = check_name(request, path);
-	if (result == 0 && is_configuration(job_path_of(old, NULL, directory)))
+	if (result != 0)
+		return result;
+	if (is_configuration(job_path_of(old, NULL, directory)))
 		return refuse(request, "configuration", directory);
 	/* No read-only mount covers a file that is newer than the server, so the kernel would allow this. */
-	if (result == 0 && !grant_allows_writing(grant_kind_of(directory)))
-		return -EXDEV;
-	if (result != 0 || !S_ISLNK(old->identity.type) || grant_kind_of(path) == RULE_PRIVATE)
-		return result;
+	if (!grant_allows_writing(kind_in_grant(old, NULL, directory, 0)))
+		return grant_is_default() ? refuse(request, "write", directory) : -EXDEV;
+	if (grant_is_default() || !S_ISLNK(old->identity.type) || grant_kind_of(path) == RULE_PRIVATE)
+		return 0;
 	job_path_of(request->node, NULL, directory);
 	return move_leads_out(old->fd, "", directory, request->name) ? refuse(request, "link", path) : 0;
+}
+
+static int is_rename(uint32_t opcode)
+{
+	return opcode == FUSE_RENAME || opcode == FUSE_RENAME2;
+}
+
+static int is_exchange(const struct request *request)
+{
+	return request->head->opcode == FUSE_RENAME2 &&
+	       (((const struct fuse_rename2_in *)request->body)->flags & EXCHANGE);
+}
+
+static int names_directory(const struct request *request)
+{
+	struct stat state;
+	uint32_t opcode = request->head->opcode;
+	if (!is_rename(opcode))
+		return opcode == FUSE_MKDIR || opcode == FUSE_RMDIR;
+	return fstatat(request->fd, request->name, &state, AT_SYMLINK_NOFOLLOW) == 0 && S_ISDIR(state.st_mode);
+}
+
+/* Only in a hidden entry does the lock keep another server from putting a file in the place of the directory. */
+static int check_default_rename(const struct request *request, const struct node *other, const char *path,
+                                const char *new_path)
+{
+	int is_hidden = defaults_is_hidden(path), becomes_hidden = defaults_is_hidden(new_path);
+	int moves_directory = is_hidden && names_directory(request);
+	if (kind_in_grant(other, request->second, new_path, moves_directory && !is_exchange(request)) != RULE_WRITE)
+		return refuse(request, "write", new_path);
+	/* This is the answer of a file system that cannot exchange. */
+	if (is_exchange(request) && is_hidden != becomes_hidden)
+		return -EINVAL;
+	struct named_file moved = { request->fd, request->name, path };
+	return moves_directory && !becomes_hidden && defaults_holds_closed_file(moved) ? refuse(request, "write", path)
+	                                                                               : 0;
 }
 
 static int check_rename(const struct request *request, const struct node *other, const char *path)
 {
 	char from[PATH_BYTES], to[PATH_BYTES], new_path[PATH_BYTES];
-	const struct fuse_rename2_in *in = request->body;
-	struct stat state;
 	int result = check_name(request, path);
 	if (result != 0 || (result = check_name(request, job_path_of(other, request->second, new_path))) != 0)
 		return result;
+	if (grant_is_default())
+		return check_default_rename(request, other, path, new_path);
 	if (grant_kind_of(new_path) != RULE_WRITE)
 		return grant_kind_of(new_path) == RULE_PRIVATE ? 0 : refuse(request, "write", new_path);
-	int is_exchange = request->head->opcode == FUSE_RENAME2 && (in->flags & EXCHANGE);
 	/* A directory that keeps its parent need not be searched. */
-	if (other == request->node && !is_exchange &&
-	    fstatat(request->fd, request->name, &state, AT_SYMLINK_NOFOLLOW) == 0 && S_ISDIR(state.st_mode))
+	if (other == request->node && !is_exchange(request) && names_directory(request))
 		return 0;
 	job_path_of(request->node, NULL, from);
 	job_path_of(other, NULL, to);
 	int leads_out = move_leads_out(request->fd, request->name, to, request->second) ||
-	                (is_exchange && move_leads_out(other->fd, request->second, from, request->name));
+	                (is_exchange(request) && move_leads_out(other->fd, request->second, from, request->name));
 	return leads_out ? refuse(request, "link", new_path) : 0;
 }
 
@@ -98,7 +144,7 @@ static int check_second_node(const struct request *request, const char *path)
 
 static int has_second_node(uint32_t opcode)
 {
-	return opcode == FUSE_RENAME || opcode == FUSE_RENAME2 || opcode == FUSE_LINK;
+	return is_rename(opcode) || opcode == FUSE_LINK;
 }
 
 /* access(2) knows nothing of Landlock, and tests the mode before the mount. So it tells what a plain program would get.
@@ -116,11 +162,20 @@ static int refuse_change(const struct request *request, const char *path)
 	return opcode == FUSE_SETATTR ? -EPERM : -EACCES;
 }
 
+/* Returns the name in the node to which the request applies, or NULL if it applies to the node itself. */
+static const char *file_name_of(const struct request *request)
+{
+	uint32_t opcode = request->head->opcode;
+	return opcode == FUSE_GETXATTR || opcode == FUSE_SETXATTR || opcode == FUSE_REMOVEXATTR ? NULL : request->name;
+}
+
 static int check_change(const struct request *request, const char *path)
 {
 	char directory[PATH_BYTES];
 	uint32_t opcode = request->head->opcode;
-	enum rule_kind kind = grant_kind_of(path);
+	/* An exchange could put a file in the place of a hidden directory. */
+	int as_directory = names_directory(request) && !is_exchange(request);
+	enum rule_kind kind = kind_in_grant(request->node, file_name_of(request), path, as_directory);
 	if (opcode == FUSE_OPEN && (((const struct fuse_open_in *)request->body)->flags & O_RDWR) &&
 	    !grant_allows_reading(kind) && access(FD_PATH(request->fd), R_OK) == 0)
 		refuse(request, "read", path);
@@ -128,6 +183,8 @@ static int check_change(const struct request *request, const char *path)
 		return refuse_change(request, path);
 	if (has_second_node(opcode))
 		return check_second_node(request, path);
+	if (grant_is_default())
+		return opcode == FUSE_UNLINK || opcode == FUSE_SYMLINK ? check_name(request, path) : 0;
 	if (opcode == FUSE_UNLINK || opcode == FUSE_RMDIR)
 		return check_name(request, path);
 	if (opcode == FUSE_SYMLINK && kind == RULE_WRITE &&
@@ -143,25 +200,42 @@ static int asks_for_change(const struct request *request)
 	if (opcode == FUSE_OPEN)
 		return (((const struct fuse_open_in *)request->body)->flags & (O_WRONLY | O_RDWR | O_TRUNC)) != 0;
 	if ((opcode == FUSE_SETATTR && (request->flags & FLAG_RESIZING)) ||
-	    ((opcode == FUSE_RENAME || opcode == FUSE_RENAME2) && (request->flags & FLAG_RENAMING)))
+	    (is_rename(opcode) && (request->flags & FLAG_RENAMING)))
 		return 0;
 	/* These two use files that are already open for writing. */
 	return is_change(opcode) && opcode != FUSE_FALLOCATE && opcode != FUSE_COPY_FILE_RANGE;
 }
 
-/* Returns 0 or a negative errno. Landlock refuses the opens too, but does not cover the other calls. */
+/* Whether the request may pass although the file is closed. Every other one could open it. */
+static int reads_nothing(const struct request *request)
+{
+	switch (request->head->opcode) {
+	case FUSE_GETATTR:
+	case FUSE_SETATTR:
+	case FUSE_READLINK:
+	case FUSE_IOCTL:
+		return 1;
+	case FUSE_ACCESS:
+		return grant_is_default() || !(((const struct fuse_access_in *)request->body)->mask & R_OK) ||
+		       is_only_passable(request->node);
+	case FUSE_OPEN:
+	case FUSE_OPENDIR:
+		return is_only_passable(request->node);
+	default:
+		return 0;
+	}
+}
+
+/* Returns 0 or a negative errno. */
 static int check_reading(const struct request *request, const char *path)
 {
 	uint32_t opcode = request->head->opcode;
-	enum rule_kind kind = grant_kind_of(path);
-	if (opcode == FUSE_LOOKUP || grant_allows_reading(kind))
-		return opcode == FUSE_LOOKUP && kind == RULE_HIDE ? -ENOENT : 0;
+	if (opcode == FUSE_LOOKUP || is_rename(opcode))
+		return grant_kind_of(path) == RULE_HIDE ? -ENOENT : 0;
+	if (grant_allows_reading(kind_in_grant(request->node, NULL, path, 0)) || reads_nothing(request))
+		return 0;
 	if (opcode == FUSE_GETXATTR || opcode == FUSE_LISTXATTR)
 		return opcode == FUSE_GETXATTR ? -ENODATA : -EOPNOTSUPP;
-	int opens = opcode == FUSE_OPEN || opcode == FUSE_OPENDIR ||
-	            (opcode == FUSE_ACCESS && (((const struct fuse_access_in *)request->body)->mask & R_OK));
-	if (opens ? is_only_passable(request->node) : opcode != FUSE_READ && opcode != FUSE_READDIR)
-		return 0;
 	return access(FD_PATH(request->fd), R_OK) == 0 ? refuse(request, "read", path) : -EACCES;
 }
 
@@ -184,43 +258,71 @@ static void note_private(const struct request *request, const char *path, int re
 		note(request, "older", path);
 	if (result >= 0 && (opcode == FUSE_CREATE || opcode == FUSE_MKDIR))
 		note(request, "created", path);
-	if (result >= 0 && (opcode == FUSE_RENAME || opcode == FUSE_RENAME2) && !(request->flags & FLAG_RENAMING)) {
+	if (result >= 0 && is_rename(opcode) && !(request->flags & FLAG_RENAMING)) {
 		const struct node *directory = node_at(request->ticket.volume, *(const uint64_t *)request->body);
 		if (directory != NULL)
 			note(request, "created", job_path_of(directory, request->second, other));
 	}
 }
 
-static int check_and_run(struct request *request, operation *run)
+/* Call it after a change that has succeeded. */
+static void mark_private_result(const struct request *request, const char *path)
 {
-	char path[PATH_BYTES];
+	char new_path[PATH_BYTES];
 	uint32_t opcode = request->head->opcode;
-	if (has_left_grant(request->node))
-		return -ESTALE;
-	int is_attribute = opcode == FUSE_GETXATTR || opcode == FUSE_SETXATTR || opcode == FUSE_REMOVEXATTR;
-	job_path_of(request->node, is_attribute ? NULL : request->name, path);
-	int result = asks_for_change(request) ? check_change(request, path) : check_reading(request, path);
+	/* Rules that close nothing by its mode let a job change any private file, and that must not stay open. */
+	int changes_open_file =
+		(opcode == FUSE_OPEN || opcode == FUSE_SETATTR || opcode == FUSE_LINK) && rules[0].kind == RULE_ALL;
+	if (is_rename(opcode)) {
+		const struct node *directory = node_at(request->ticket.volume, *(const uint64_t *)request->body);
+		if (!defaults_is_hidden(path) && defaults_is_hidden(job_path_of(directory, request->second, new_path)))
+			defaults_mark((struct named_file){ directory->fd, request->second, new_path });
+	} else if ((opcode == FUSE_CREATE || changes_open_file) && defaults_is_hidden(path)) {
+		defaults_mark((struct named_file){ request->subject->fd, NULL, path });
+	}
+}
+
+static int check_and_run(struct request *request, operation *run, const char *path)
+{
+	int changes = asks_for_change(request);
+	int result = changes ? check_change(request, path) : check_reading(request, path);
 	if (result == 0)
-		result = run(request);
+		result = logging_run(request, run);
+	if (grant_is_default()) {
+		if (changes && (result >= 0 || result == NO_REPLY))
+			mark_private_result(request, path);
+		return result;
+	}
 	if (grant_kind_of(path) == RULE_PRIVATE)
 		note_private(request, path, result);
 	if (result != -EROFS || grant_kind_of(path) == RULE_WRITE)
 		return result;
 	/* matplotlib ignores its settings in a directory that it believes to be read-only. */
-	return opcode == FUSE_ACCESS ? 0 : refuse_change(request, path);
+	return request->head->opcode == FUSE_ACCESS ? 0 : refuse_change(request, path);
+}
+
+/* Another server of the user could otherwise move a directory between the check of such a request and its effect. */
+static int needs_lock(const struct request *request, const char *path)
+{
+	uint32_t opcode = request->head->opcode;
+	if (grant_is_default())
+		return (is_rename(opcode) || opcode == FUSE_RMDIR) && defaults_is_hidden(path);
+	return has_second_node(opcode) || opcode == FUSE_SYMLINK;
 }
 
 int confinement_run(struct request *request, operation *run)
 {
+	char path[PATH_BYTES];
 	if (rule_count == 0 || request->fd < 0)
-		return run(request);
-	/* Another server of the user could otherwise move a directory between the check of a link and its creation. */
-	int concerns_links = has_second_node(request->head->opcode) || request->head->opcode == FUSE_SYMLINK;
-	while (concerns_links && flock(notes_directory, LOCK_EX) < 0)
+		return logging_run(request, run);
+	int locks = needs_lock(request, job_path_of(request->node, file_name_of(request), path));
+	while (locks && flock(notes_directory, LOCK_EX) < 0)
 		if (errno != EINTR)
 			return -errno;
-	int result = check_and_run(request, run);
-	if (concerns_links)
+	if (locks)
+		job_path_of(request->node, file_name_of(request), path);
+	int result = has_left_grant(request->node) ? -ESTALE : check_and_run(request, run, path);
+	if (locks)
 		flock(notes_directory, LOCK_UN);
 	return result;
 }

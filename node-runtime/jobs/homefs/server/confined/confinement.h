@@ -1,4 +1,4 @@
-/* Names what the kernel refuses a confined server, and refuses the few things that the kernel cannot. */
+/* Enforces a user's rules, and names each refusal. For a confined user, the kernel enforces most of them too. */
 #ifndef HOMEFS_CONFINEMENT_H
 #define HOMEFS_CONFINEMENT_H
 

@@ -17,7 +17,7 @@ enum { MAX_DEPTH = 64 };
 
 int is_configuration(const char *path)
 {
-	return strcasecmp(strrchr(path, '/') + 1, "plumpos.config.json") == 0;
+	return !grant_is_default() && strcasecmp(strrchr(path, '/') + 1, "plumpos.config.json") == 0;
 }
 
 /* An earlier name of a target may be another link, so a protected file is recognised by its last name alone. */

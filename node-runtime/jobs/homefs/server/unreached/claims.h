@@ -1,4 +1,4 @@
-/* The sockets and FIFOs that the host's jobs use. A claim ends with its job or its file. */
+/* The sockets, FIFOs and lock files that the host's jobs use. A claim ends with its job or its file. */
 #ifndef HOMEFS_CLAIMS_H
 #define HOMEFS_CLAIMS_H
 
@@ -16,6 +16,8 @@ struct claim {
 	/* For a socket: a connection that its client has not closed or -1, and when it must have done so. */
 	int client;
 	long long client_deadline;
+	/* For a lock file: the PID of its owner, or 0 once the job has given it up. */
+	uint32_t owner;
 	/* This is the last check. */
 	int is_ending;
 	/* It is called five times a second, and before a job's end. */

@@ -60,7 +60,7 @@ static void check(struct claim *claim)
 		return fence_report_stuck(claim->job);
 	}
 	if (claim_take_record(claim)) {
-		if (!deputy_has_copy_at_home(claim->job) && is_open_at_home(claim))
+		if (is_open_at_home(claim))
 			fail_jobs_of_host(claim);
 		return;
 	}

@@ -8,9 +8,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "../cache/host-cache.h"
@@ -22,7 +24,7 @@
 #include "claims.h"
 #include "native/clock.h"
 
-enum { CLIENT_MS = 2000 };
+enum { CLIENT_MS = 2000, MAX_NAME_BYTES = sizeof((struct sockaddr_un){ 0 }.sun_path) };
 
 /* A datagram socket finds out whether the file is bound, and its listener notices nothing. */
 static int is_bound(int file)
@@ -107,20 +109,35 @@ static void turn_away(struct claim *claim)
 	}
 }
 
-/* The server listens at home in the job's place. A name of over 100 bytes is too long for that. */
+/* Returns -1 with errno. A name that fills the address needs a process whose working directory is the socket's. */
+static int bind_at(int fd, int directory, const char *name)
+{
+	struct sockaddr_un address = { AF_UNIX, "" };
+	int status;
+	if ((size_t)snprintf(address.sun_path, MAX_NAME_BYTES, "%d/%s", directory, name) < MAX_NAME_BYTES)
+		return bind(fd, (struct sockaddr *)&address, sizeof address);
+	memset(address.sun_path, 0, MAX_NAME_BYTES);
+	memcpy(address.sun_path, name, strnlen(name, MAX_NAME_BYTES));
+	pid_t child = fork();
+	if (child == 0)
+		_exit(fchdir(directory) < 0 || bind(fd, (struct sockaddr *)&address, sizeof address) < 0 ? errno : 0);
+	if (child < 0 || waitpid(child, &status, 0) < 0)
+		return -1;
+	errno = WIFEXITED(status) ? WEXITSTATUS(status) : EIO;
+	return status == 0 ? 0 : -1;
+}
+
+/* The server listens at home in the job's place. A name that is too long for bind(2) comes from a copy of a socket. */
 int sockets_make_node(struct request *request)
 {
 	const struct fuse_mknod_in *in = request->body;
-	struct sockaddr_un address = { AF_UNIX, "" };
-	size_t length =
-		(size_t)snprintf(address.sun_path, sizeof address.sun_path, "%d/%s", request->fd, request->name);
-	if (!S_ISSOCK(in->mode) || length >= sizeof address.sun_path || !deputy_runs(request->head->gid))
+	if (!S_ISSOCK(in->mode) || strlen(request->name) > MAX_NAME_BYTES || !deputy_runs(request->head->gid))
 		return entries_make_node(request);
 	int fd = claims_have_room() ? socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0) : -1;
 	if (fd < 0)
 		return -ENFILE;
 	umask((in->umask | ~in->mode) & 0777);
-	int status = bind(fd, (struct sockaddr *)&address, sizeof address) < 0 ? -1 : listen(fd, SOMAXCONN);
+	int status = bind_at(fd, request->fd, request->name) < 0 ? -1 : listen(fd, SOMAXCONN);
 	int result = status < 0 && errno == EADDRINUSE ? -EEXIST : entries_answer_if_made(request, status);
 	struct claim *claim = result < 0 ? NULL : claim_add(request->head->gid, request->subject, turn_away);
 	if (claim == NULL) {

@@ -13,10 +13,10 @@
 #include "../../subpaths.h"
 #include "../confined/grant-paths.h"
 #include "../covered.h"
+#include "../directories.h"
 #include "../notes.h"
 #include "../volumes.h"
 #include "native/clock.h"
-#include "native/share-calls.h"
 #include "places.h"
 #include "probes.h"
 
@@ -113,13 +113,13 @@ static void finish_lookup(struct probe *probe, const struct finding *finding)
 static int list(const struct fuse_read_in *in, const char *names, size_t length, char *out)
 {
 	static const char DOTS[] = ".\0..";
-	size_t used = 0, added = 1, capacity = in->size < MAX_REPLY ? in->size : MAX_REPLY;
+	size_t used = 0, added = 1;
 	for (size_t at = 0; at < sizeof DOTS + length && added > 0;) {
 		const char *name = at < sizeof DOTS ? DOTS + at : names + (at - sizeof DOTS);
 		at += strlen(name) + 1;
 		struct fuse_dirent head = { .ino = MAX_NODES, .off = at, .type = DT_DIR };
 		if (at > in->offset)
-			used += added = put_dirent(out + used, capacity - used, name, head);
+			used += added = directories_put(in, out, used, name, head);
 	}
 	return (int)used;
 }

@@ -11,13 +11,10 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
-#include <sysexits.h>
 #include <unistd.h>
 
 #include "home-locks.h"
-#include "native/clock.h"
-
-enum { QUEUE_POLL_MS = 5, QUEUE_TIMEOUT_MS = 2000 };
+#include "native/pid-text.h"
 
 static int fail(const char *what)
 {
@@ -46,6 +43,13 @@ static int each_mount(const char *prefix, int (*visit)(const struct mntent *moun
 static int is_root(const struct mntent *mount)
 {
 	return strcmp(mount->mnt_dir, "/") == 0;
+}
+
+/* A job can only move to home's file server, and never away from it. */
+static int is_served(void)
+{
+	static int was_served;
+	return was_served = was_served || each_mount("/", is_root);
 }
 
 /*
@@ -100,7 +104,7 @@ static int flush(const char *root, const char *prefix, uint32_t id, int is_over,
 int home_files_flush_own(struct homefs_job *job, int is_over)
 {
 	*job = (struct homefs_job){ 0 };
-	return each_mount("/", is_root) ? flush("/", "/", 0, is_over, job) : 0;
+	return is_served() ? flush("/", "/", 0, is_over, job) : 0;
 }
 
 /* Without the introduction, the job can only clean up less after a failed write. So no error matters here. */
@@ -114,7 +118,7 @@ void home_files_introduce_own(char **env, int stderr_file)
 	while (env != NULL && *env != NULL && strncmp(*env, KEY, strlen(KEY)) != 0)
 		env++;
 	const char *temporary = env == NULL || *env == NULL ? "" : *env + strlen(KEY);
-	if ((*temporary != '/' && stderr_file < 0) || !each_mount("/", is_root))
+	if ((*temporary != '/' && stderr_file < 0) || !is_served())
 		return;
 	if (*temporary == '/' && realpath(temporary, path) != NULL)
 		snprintf(introduction.temporary, sizeof introduction.temporary, "%.500s", path);
@@ -138,6 +142,35 @@ int home_files_introduce(char **args)
 	snprintf(introduction.job.path, sizeof introduction.job.path, "%s", args[6]);
 	if (call(root, (int)HOMEFS_INTRODUCE, &introduction) < 0 && (errno != ENOTTY || introduction.job.error != 0))
 		return fail("its home does not serve its files");
+	return 0;
+}
+
+void home_files_meet_own(char **args)
+{
+	struct homefs_meeting meeting = { 0 };
+	for (; *args != NULL; args++) {
+		const char *text = *args, *end = text + strlen(text);
+		for (uint32_t pid; meeting.count < MAX_MET_PIDS && (pid = next_pid(&text, end)) != 0;)
+			meeting.pids[meeting.count++] = pid;
+	}
+	if (meeting.count > 0 && is_served())
+		call("/", (int)HOMEFS_MEET, &meeting);
+}
+
+/* An earlier release's server may not know this call either. */
+int home_files_meet(char **args)
+{
+	char root[PATH_MAX];
+	struct homefs_meeting meeting = { .task = (uint32_t)strtoul(args[1], NULL, 10) };
+
+	snprintf(root, sizeof root, "%s/0", args[0]);
+	args += 2;
+	do {
+		for (meeting.count = 0; meeting.count < MAX_MET_PIDS && *args != NULL; args++)
+			meeting.pids[meeting.count++] = (uint32_t)strtoul(*args, NULL, 10);
+		if (call(root, (int)HOMEFS_MEET, &meeting) < 0 && errno != ENOTTY)
+			return fail("its home does not serve its files");
+	} while (*args != NULL);
 	return 0;
 }
 
@@ -167,7 +200,8 @@ int home_files_settle(char **args)
 		return 0;
 	if (home_locks_list(job.id, args + 2, job.lock_holders, LIST_LOCKS) == job.lock_holders)
 		return 0;
-	fputs("it has a database open in WAL mode, writes an LMDB database that another member has changed, "
+	fputs("it has an LMDB database or one in WAL mode open, holds a lock on a mapped file that it has opened "
+	      "twice, "
 	      "or holds a lock on a file for which it has no descriptor\n",
 	      stderr);
 	return 1;
@@ -178,15 +212,7 @@ int home_files_own(char **args)
 	char root[PATH_MAX];
 	struct homefs_job job;
 	snprintf(root, sizeof root, "%s/0", args[1]);
-	long long deadline = monotonic_ms() + QUEUE_TIMEOUT_MS;
-	while (ask(root, id_of(args[0]), HOMEFS_OWN_LOCKS, &job) < 0) {
-		if (errno != EAGAIN)
-			return fail("its home does not serve its files");
-		if (monotonic_ms() > deadline)
-			return EX_TEMPFAIL;
-		pause_ms(QUEUE_POLL_MS);
-	}
-	return 0;
+	return ask(root, id_of(args[0]), HOMEFS_OWN_LOCKS, &job) < 0 ? fail("its home does not serve its files") : 0;
 }
 
 int home_files_list_stuck(char **args)

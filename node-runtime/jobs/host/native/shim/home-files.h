@@ -33,13 +33,16 @@ int home_files_settle(char **args);
 /* Implements `shim stuck JOB DIRECTORY PID…` for running tasks. See LIST_STUCK_MAPPINGS. */
 int home_files_list_stuck(char **args);
 
-/*
- * Implements `shim own JOB DIRECTORY`: this copy of the job goes on, and no other one shares its locks. Returns
- * EX_TEMPFAIL while another process holds one of them.
- */
+/* Implements `shim own JOB DIRECTORY`: this copy of the job goes on, and no other one shares its locks. */
 int home_files_own(char **args);
 
 /* Implements `shim adopt JOB PID… <LOCKS`: gives restored tasks the locks that `settle` has printed. */
 int home_files_adopt(char **args);
+
+/* Gives the caller's job a stand-in for each live PID in these arguments. */
+void home_files_meet_own(char **args);
+
+/* Implements `shim meet DIRECTORY TASK PID…` for a restored job. See struct homefs_meeting. */
+int home_files_meet(char **args);
 
 #endif

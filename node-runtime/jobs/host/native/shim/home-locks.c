@@ -19,7 +19,7 @@ enum { MAX_HOLDERS = 4096 };
 static uint64_t listed[MAX_HOLDERS];
 static unsigned listed_count;
 static uint32_t job_id;
-static char **adopting_pids;
+static char **job_pids;
 static enum lock_listing listing;
 
 /* A position in /proc/PID/maps. */
@@ -83,6 +83,23 @@ static void print_lock(int inside, struct lock lock, const struct homefs_lock *f
 	lock_print(inside, &lock, 0);
 }
 
+static int number_in(const char *text)
+{
+	return (int)strtol(text, NULL, 10);
+}
+
+static int is_mapped(int fd)
+{
+	struct stat state;
+	int is_found = 0;
+	if (fstat(fd, &state) < 0 || !S_ISREG(state.st_mode))
+		return 0;
+	for (char **pid = job_pids; *pid != NULL; pid++)
+		for (struct mappings at = mappings_of(number_in(*pid)); next_mapping(&at);)
+			is_found |= at.inode == state.st_ino;
+	return is_found;
+}
+
 /* Prints each holder once, with the first descriptor or mapping in `place` that can hold its locks again. */
 static void list_file(int fd, pid_t task, int inside, struct lock place)
 {
@@ -102,6 +119,11 @@ static void list_file(int fd, pid_t task, int inside, struct lock place)
 				printf("%d %llu\n", (int)task, place.mapping);
 			return;
 		}
+		/* After a restore, the lock would end with its descriptor, although a mapping may be meant to keep it.
+		 */
+		if (listing == LIST_LOCKS && place.mapping == 0 && lock.owner != HOMEFS_PROCESS &&
+		    !lock.ticket.covers_mappings && is_mapped(fd))
+			return;
 		if (!is_listed(lock.ticket.secret, listed_count))
 			listed[listed_count++] = lock.ticket.secret;
 		if (listing == LIST_LOCKS)
@@ -109,16 +131,13 @@ static void list_file(int fd, pid_t task, int inside, struct lock place)
 	}
 }
 
-static int number_in(const char *text)
-{
-	return (int)strtol(text, NULL, 10);
-}
-
 static int list_descriptor(const char *pid, const char *number, int inside, int unused)
 {
 	struct flock probe = { .l_type = F_RDLCK, .l_start = HOMEFS_OPEN_FILE_PROBE, .l_len = 1 };
 	int fd = dup_task_fd(number_in(pid), number_in(number));
-	if (is_regular(fd) && fcntl(fd, F_OFD_GETLK, &probe) == 0)
+	struct stat state;
+	if (fstat(fd, &state) == 0 &&
+	    (S_ISDIR(state.st_mode) || (S_ISREG(state.st_mode) && fcntl(fd, F_OFD_GETLK, &probe) == 0)))
 		list_file(fd, number_in(pid), inside, (struct lock){ .fd = number_in(number) });
 	close(fd);
 	return unused;
@@ -184,6 +203,7 @@ static void list_mappings(char **pids, const char *pid, char sharing, unsigned e
 unsigned home_locks_list(uint32_t job, char **pids, unsigned expected, enum lock_listing what)
 {
 	listing = what;
+	job_pids = pids;
 	job_id = job;
 	for (char **pid = pids; *pid != NULL && what == LIST_LOCKS; pid++)
 		each_descriptor(*pid, list_descriptor, 0);
@@ -212,7 +232,6 @@ static long lock_mapped(pid_t pid, const struct lock *lock, struct homefs_adopti
 	struct homefs_mapped_lock wanted = {
 		.adoption = adoption,
 		.type = strcmp(lock->mode, "write") == 0 ? F_WRLCK : F_RDLCK,
-		.is_queued = adoption.ticket.port == 0 && *lock->file != 0,
 		.start = (uint64_t)lock->start,
 		.end = lock->end < 0 ? INT64_MAX : (uint64_t)lock->end,
 	};
@@ -220,7 +239,7 @@ static long lock_mapped(pid_t pid, const struct lock *lock, struct homefs_adopti
 	for (struct mappings at = mappings_of(pid); next_mapping(&at);)
 		if (at.start <= lock->mapping && lock->mapping < at.end)
 			fd = open_mapped_file(&at);
-	for (char **each = adopting_pids; *each != NULL; each++)
+	for (char **each = job_pids; *each != NULL; each++)
 		each_descriptor(*each, reveal_descriptor, fd);
 	long result = !is_regular(fd) ? -ENOENT : ioctl(fd, (int)HOMEFS_LOCK_MAPPED, &wanted) < 0 ? -errno : 0;
 	close(fd);
@@ -250,6 +269,6 @@ static long adopt(pid_t pid, const struct lock *lock)
 int home_locks_adopt(uint32_t job, char **pids)
 {
 	job_id = job;
-	adopting_pids = pids;
+	job_pids = pids;
 	return locks_take(pids, adopt);
 }

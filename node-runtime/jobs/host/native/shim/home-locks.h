@@ -1,4 +1,4 @@
-/* Lists and takes over the locks that stopped tasks hold in homefs. See "Locks" in docs/internals/files.md. */
+/* Lists and takes over the locks that stopped tasks hold in homefs. See docs/internals/locks.md. */
 #ifndef SHIM_HOME_LOCKS_H
 #define SHIM_HOME_LOCKS_H
 

@@ -173,9 +173,10 @@ static void serve(int local, int inner, int ctl)
 	}
 }
 
-/* Returns -1 on a node, which lacks the directory, and if a relay of another mount namespace has the socket. */
+/* Returns -1 on a node, which lacks the directory's parent, and if a relay of another mount namespace has the socket. */
 static int listen_for_inner_jobs(void)
 {
+	mkdir(INNER_DIR, 0755);
 	int other = unix_connect(INNER_RELAY_SOCKET, 0);
 	if (other < 0)
 		return unix_listen(INNER_RELAY_SOCKET, 0666);

@@ -17,6 +17,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "native/homefs-calls.h"
 #include "connection.h"
 #include "forward.h"
 #include "top.h"
@@ -112,6 +113,10 @@ static void dispatch(const struct fuse_in_header *head)
 		return forget_all(request.body);
 	case FUSE_INTERRUPT:
 		return connections_interrupt(((const struct fuse_interrupt_in *)request.body)->unique);
+	case FUSE_IOCTL:
+		/* A job's lock of a directory would otherwise hold only on this member. */
+		error = ((const struct fuse_ioctl_in *)request.body)->cmd == (uint32_t)HOMEFS_LOCK_DIRECTORY ? ENOLCK : ENOTTY;
+		break;
 	case FUSE_MKNOD:
 		error = EPERM;
 		break;

@@ -2,14 +2,18 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
+#include "native/homefs-calls.h"
 #include "process.h"
 
 enum { MAX_KEPT = 128, MAX_MOVED_SIGNALS = 65536 };
@@ -106,13 +110,37 @@ static void move_timers_and_signals(void)
 	}
 }
 
-/* The deputy must not forward the SIGCHLD for the originals of children that live on as copies. */
-static void end_descendants(struct task *deputy)
+/* With a task of 0, this only tests whether the job has a file server. */
+static int meet(pid_t task)
 {
+	int root = proc_open(processes[0].copies[0].tid, "root", O_RDONLY | O_DIRECTORY);
+	int result = ioctl(root, (int)HOMEFS_MEET, &(struct homefs_meeting){ .task = (uint32_t)task });
+	close(root);
+	return result;
+}
+
+/* Its PID may be in a lock file, and must not be free for a moment. See docs/internals/pids.md. */
+static int become_stand_in(struct process *process, const char *deputy)
+{
+	char program[PATH_MAX];
+	snprintf(program, sizeof program, "%.*s/homefs", (int)(strrchr(deputy, '/') - deputy), deputy);
+	return !process->was_stopped &&
+	       task_exec(process->originals, program, (char *[]){ "homefs", "stand-in", NULL }, NULL) == 0 &&
+	       ptrace(PTRACE_DETACH, process->pid, 0, 0) == 0;
+}
+
+/* The deputy must not forward the SIGCHLD for the originals of children that live on as copies. */
+static void end_descendants(struct task *deputy, const char *program)
+{
+	int has_stand_ins = process_count > 1 && meet(0) == 0;
 	for (size_t i = process_count - 1; i > 0; i--) {
+		if (has_stand_ins && become_stand_in(&processes[i], program))
+			continue;
 		kill(processes[i].pid, SIGKILL);
 		task_wait(processes[i].pid);
 	}
+	if (has_stand_ins)
+		meet(processes[0].copies[0].tid);
 	while (task_call(deputy, SYS_wait4, ~0ULL, 0, WNOHANG | __WALL) > 0)
 		;
 	take_signal(deputy, bit_of(SIGCHLD));
@@ -151,7 +179,7 @@ void hand_over(const char *deputy, char *const *args, const char *variable, cons
 	check_copies();
 	become_deputy(first, deputy, args, variable);
 	move_timers_and_signals();
-	end_descendants(first);
+	end_descendants(first, deputy);
 	space_write(first->space, first->space->scratch, name, strlen(name) + 1);
 	task_call(first, SYS_prctl, PR_SET_NAME, first->space->scratch);
 }

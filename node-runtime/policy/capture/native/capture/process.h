@@ -86,7 +86,7 @@ void settings_copy_thread(const struct process *process, struct task *from, stru
 void hand_over_keep(int fd);
 
 /*
- * hand-over.c: turns the first original into the deputy and kills the others. The deputy and the copies then have their
+ * hand-over.c: turns the first original into the deputy, and the others into stand-ins. The deputy and the copies then have their
  * scratch areas, and stay stopped until `hand_over_release`.
  */
 void hand_over(const char *deputy, char *const *args, const char *variable, const char *name);

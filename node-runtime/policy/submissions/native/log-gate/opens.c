@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "opens.h"
 
+#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/fanotify.h>
@@ -29,21 +30,23 @@ static void allow(int group, int fd)
 	close(fd);
 }
 
-/* A job at home has a PID namespace of its own. A homefs server opens the files of all other jobs. */
+static int has_line(pid_t pid, const char *file, const char *pattern)
+{
+	char path[48], line[512];
+	int found = 0;
+	snprintf(path, sizeof path, "/proc/%d/%s", pid, file);
+	FILE *lines = fopen(path, "re");
+	while (lines != NULL && !found && fgets(line, sizeof line, lines) != NULL)
+		found = fnmatch(pattern, line, 0) == 0;
+	if (lines != NULL)
+		fclose(lines);
+	return found;
+}
+
+/* A homefs server opens the files of all jobs except those that stay at home. */
 static int acts_for_job(pid_t pid)
 {
-	char path[32], line[256];
-	int found = 0;
-	snprintf(path, sizeof path, "/proc/%d/status", pid);
-	FILE *status = fopen(path, "re");
-	if (status == NULL)
-		return 0;
-	while (!found && fgets(line, sizeof line, status) != NULL) {
-		int is_nested = strncmp(line, "NSpid:", 6) == 0 && strchr(line, '\t') != strrchr(line, '\t');
-		found = is_nested || strcmp(line, "Name:\thomefs\n") == 0;
-	}
-	fclose(status);
-	return found;
+	return has_line(pid, "comm", "homefs\n") || has_line(pid, "cgroup", "0::*/plumpos-jobs/*");
 }
 
 void opens_take(int group, int max_fd)

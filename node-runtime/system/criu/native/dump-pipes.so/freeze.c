@@ -1,5 +1,7 @@
 /* Takes part in CRIU's freeze of each thread, so that the thread's interrupted system call continues afterwards. */
 #define _GNU_SOURCE
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <sys/ptrace.h>
@@ -8,6 +10,8 @@
 #include "native/tracing/interrupted-call.h"
 #include "native/tracing/thread-group.h"
 #include "sent-pages.h"
+
+enum { GET_FILTER = 0x420c };
 
 static int is_held(pid_t tid)
 {
@@ -51,6 +55,14 @@ static long mark(pid_t tid)
 	return 0;
 }
 
+/* The oldest filter may be that of system/native/lock-filter.h, which must not be restored without its listener. */
+static int has_lock_filter(pid_t tid)
+{
+	static struct sock_filter steps[BPF_MAXINSNS];
+	long length = trace(GET_FILTER, tid, 0, steps);
+	return length > 0 && steps[length - 1].k == SECCOMP_RET_USER_NOTIF;
+}
+
 long ptrace(int request, ...)
 {
 	static pid_t held;
@@ -69,6 +81,8 @@ long ptrace(int request, ...)
 		return mark(tid);
 	if (request == PTRACE_POKEDATA || request == PTRACE_POKETEXT)
 		await_sent_pages();
+	if (request == GET_FILTER)
+		address += (uint64_t)has_lock_filter(tid);
 	if (request == PTRACE_DETACH)
 		reentry_apply(tid);
 	return injection_ptrace(request, tid, address, data);

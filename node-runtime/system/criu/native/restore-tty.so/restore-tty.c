@@ -6,7 +6,7 @@
  * This library makes pid 1 acquire the terminal earlier, when CRIU opens its transport socket there: all mounts exist
  * by then, and no task has been forked. The terminal is opened at that point, and handed to CRIU when it asks for it
  * later.
- * It works with any C library, from which it needs only errno, execvpe and the environment.
+ * It works with any C library, from which it needs only errno, the environment and a few system calls.
  */
 #define _GNU_SOURCE
 #include <asm/ioctls.h>
@@ -20,6 +20,7 @@
 
 #include "native/empty-archive.h"
 #include "native/hold.h"
+#include "native/lock-filter.h"
 #include "native/raw-call.h"
 
 /* Above all descriptors of pid 1 and of CRIU. */
@@ -37,6 +38,21 @@ static int master = -1, slave = -1;
 static int is_pid_1(void)
 {
 	return call(SYS_getpid, 0, 0, 0, 0) == 1;
+}
+
+/*
+ * The restored pid 1 calls this first, and all tasks inherit its filter. CRIU itself must have none, or it could not
+ * suspend those of the job.
+ */
+pid_t getpid(void)
+{
+	static int is_done;
+	if (is_pid_1() && !is_done) {
+		is_done = 1;
+		if (call(SYS_fcntl, FD_LOCK_FILTER, F_GETFD, 0, 0) == 0 && lock_filter_install(FD_LOCK_FILTER) < 0)
+			call(SYS_exit_group, 1, 0, 0, 0);
+	}
+	return (pid_t)call(SYS_getpid, 0, 0, 0, 0);
 }
 
 static void close_fd(int *fd)

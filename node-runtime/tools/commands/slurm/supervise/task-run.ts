@@ -7,7 +7,7 @@ import { messageOf } from '../../../../common/base/errors.ts';
 import { queriesJobs } from '../../../../common/guesses/submitting-script.ts';
 import type { JobView } from '../../../../common/model/job/job.ts';
 import { lacksSpace } from '../../../client/store/full-disk.ts';
-import { Deputy } from '../../batch/deputy.ts';
+import { Deputy } from '../../batch/deputy/deputy.ts';
 import { type FinalView, finalView, wasLost, wasRefused } from '../../batch/final-view.ts';
 import { hasFailed, PLUMPOS_FAILED } from '../../batch/job-log.ts';
 import type { Place } from '../../batch/place.ts';
@@ -175,7 +175,12 @@ export class TaskRun {
       confirm: (): Promise<boolean> => this.#confirm(files, () => recordStart(deputy.pid)),
       onEntered: this.#entered.resolve,
     };
-    const deputy = (this.#deputy = new Deputy([...runOptions, '--', files.script, ...args], env, files.stdio, options));
+    const deputy = (this.#deputy = Deputy.spawn(
+      [...runOptions, '--', files.script, ...args],
+      env,
+      files.stdio,
+      options,
+    ));
     const entryTimer = setTimeout(this.#entered.resolve, MAX_ENTRY_MS);
     const exit = await deputy.exit.finally(() => clearTimeout(entryTimer));
     this.#hasExited = true;

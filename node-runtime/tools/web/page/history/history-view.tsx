@@ -92,7 +92,7 @@ const History = memo(({ home, memberCount, isReadOnly, actions }: HistoryProps) 
             </option>
           ))}
         </select>
-        {summary && <Export period={summary} actions={actions} />}
+        {summary && <Export period={zoom ?? { last }} actions={actions} />}
       </div>
       {error !== undefined && <p class="warning">{sentence(error)}</p>}
       {summary && (
@@ -170,10 +170,16 @@ function chartsOf(summary: HistorySummary, member: string): (readonly [title: st
   ];
 }
 
-function Export({ period: { from, to }, actions }: { readonly period: Period; readonly actions: Actions }) {
+function Export({
+  period,
+  actions,
+}: {
+  readonly period: Period | { readonly last: number };
+  readonly actions: Actions;
+}) {
   const [table, setTable] = useState('load');
   const save = (format: string) =>
-    actions.save(withQuery('history/export', { table, format, from, to }), `plumpos-${table}.${format}`);
+    actions.save(withQuery('history/export', { table, format, ...period }), `plumpos-${table}.${format}`);
   return (
     <div class="joined end">
       <select aria-label="Table to export" value={table} onChange={(event) => setTable(event.currentTarget.value)}>

@@ -55,6 +55,9 @@ export function JobsView({ snapshot, actions }: ViewProps) {
           <SortedTable label="Jobs" columns={columns} rows={shown} keyOf={(job) => job.pid} />
         )}
       </div>
+      {refusals.start === undefined && (
+        <p class="muted small path">{`The output of the jobs that you start here stays in ${snapshot.outputDirectory}.`}</p>
+      )}
     </>
   );
 }

@@ -19,6 +19,7 @@ const LEGEND = [
   ['stopped', 'stopped'],
   ['running locked', 'locked'],
   ['lost', 'lost'],
+  ['closed', 'takes no jobs'],
 ] as const;
 
 export function MapView({ snapshot, actions }: ViewProps) {

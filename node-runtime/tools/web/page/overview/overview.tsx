@@ -73,7 +73,11 @@ function Totals({ snapshot: { members, jobs, queued, waitsFor, efficiency } }: {
   const total = (of: (member: MemberRow) => number) => living.reduce((sum, member) => sum + of(member), 0);
   const [cpus, busy] = [total((m) => m.cpus), total((m) => (m.cpus * (m.utilisation ?? 0)) / 100)];
   const [memory, used] = [total((m) => m.memoryMB), total((m) => m.usedMB ?? 0)];
-  const running = jobs.filter(({ state }) => state !== 'queued');
+  const running = jobs.filter(({ state }) => !['queued', 'lost', 'stopped'].includes(state));
+  const halted = (['lost', 'stopped'] as const).flatMap((name) => {
+    const count = jobs.filter(({ state }) => state === name).length;
+    return count === 0 ? [] : `${count} ${name}`;
+  });
   const down = members.length - living.length;
   const open = living.filter(({ closed }) => closed === undefined).length;
   return (
@@ -88,7 +92,7 @@ function Totals({ snapshot: { members, jobs, queued, waitsFor, efficiency } }: {
         <Bar share={used / memory} kind="memory" />
       </Tile>
       <Tile name="Jobs" value={running.length} unit="running">
-        {`${running.filter(({ atHome }) => !atHome).length} away from home`}
+        {halted.join(', ') || `${running.filter(({ atHome }) => !atHome).length} away from home`}
       </Tile>
       <Tile name="Queue" value={queued} unit="waiting">
         {queued === 0

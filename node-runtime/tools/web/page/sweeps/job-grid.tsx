@@ -12,6 +12,8 @@ const STATES = [
   ['interrupted', COLOURS.blue],
   ['failed', COLOURS.red],
   ['slow', COLOURS.amber],
+  ['stopped', COLOURS.grey],
+  ['lost', '#d633b8'],
 ] as const;
 const COMMON_STATES = 2;
 /** In CSS pixels. */

@@ -1,7 +1,8 @@
 // One job of a sweep: its state, its output and the button that ends it.
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { durationText } from '../../../../common/base/duration.ts';
-import type { SweepJob, SweepView } from '../../../../common/model/job/submission.ts';
+import { jobStateText } from '../../../../common/display/sweep-text.ts';
+import type { SweepView } from '../../../../common/model/job/submission.ts';
 import type { SweepAction, SweepJobOutput } from '../../wire.ts';
 import { withQuery } from '../api.ts';
 import { sentence } from '../format.ts';
@@ -19,18 +20,21 @@ interface JobProps {
   act(action: SweepAction): void;
 }
 
-export function stateText({ state, slow, text }: Omit<SweepJob, 'lastLines'>): string {
-  return text ?? (slow === true ? `${state}, slow` : state);
-}
-
 export function SweepJobPanel(props: JobProps) {
-  const { sweep, job, onPick } = props;
+  const { sweep, job, version, onPick } = props;
+  const path = job === undefined ? undefined : withQuery('sweeps/output', { number: sweep.number, job });
+  const { data, error } = useFetched<SweepJobOutput>(path, OUTPUT_INTERVAL_MS, version);
+  const section = useRef<HTMLElement>(null);
+  // On a phone, the panel can be far from the job that was tapped.
+  useLayoutEffect(() => {
+    if (data !== undefined) section.current?.scrollIntoView({ block: 'nearest' });
+  }, [data === undefined]);
   const pick = (event: SubmitEvent) => {
     event.preventDefault();
     onPick(Number(new FormData(event.target as HTMLFormElement).get('job')));
   };
   return (
-    <section class="panel sweep-job" aria-labelledby="sweep-job-title">
+    <section ref={section} class="panel sweep-job" aria-labelledby="sweep-job-title">
       <div class="toolbar">
         <h2 id="sweep-job-title">{job === undefined ? 'Output of one job' : `Job ${job}`}</h2>
         <form class="joined end" onSubmit={pick}>
@@ -46,32 +50,26 @@ export function SweepJobPanel(props: JobProps) {
           <button type="submit">Show</button>
         </form>
       </div>
-      {job === undefined ? (
-        <p class="muted">Choose a job in the grid, in the list or by its number.</p>
-      ) : (
-        <JobOutput {...props} job={job} />
-      )}
+      {job === undefined && <p class="muted">Choose a job in the grid, in the list or by its number.</p>}
+      {error !== undefined && <p class="reason">{sentence(error)}</p>}
+      {data?.facts && <JobFacts facts={data.facts} act={props.act} />}
+      {data && !data.facts && <p class="muted">This job is not running, and has no result so far.</p>}
+      {data && <JobOutput {...data} command={`plumpos sweeps output ${sweep.number} --job ${job}`} />}
     </section>
   );
 }
 
-function JobOutput({ sweep: { number }, job, version, act }: JobProps & { readonly job: number }) {
-  const { data, error } = useFetched<SweepJobOutput>(
-    withQuery('sweeps/output', { number, job }),
-    OUTPUT_INTERVAL_MS,
-    version,
-  );
+function JobFacts({ facts, act }: Pick<JobProps, 'act'> & { readonly facts: NonNullable<SweepJobOutput['facts']> }) {
   const [isAsking, setAsking] = useState(false);
-  if (data === undefined) return error === undefined ? null : <p class="reason">{sentence(error)}</p>;
-  const { facts, stdout, stderr } = data;
-  if (facts === undefined) return <p class="muted">This job has not run.</p>;
-  const { state, command, host, elapsedMs } = facts;
+  const { job, state, command, host, elapsedMs } = facts;
   const isRunning = state === 'running' || state === 'lost';
   return (
     <>
       <code class="command">{command}</code>
       <div class="buttons">
-        <span>{[stateText(facts), host, elapsedMs && durationText(elapsedMs / 1000)].filter(Boolean).join(', ')}</span>
+        <span>
+          {[jobStateText(facts), host, elapsedMs && durationText(elapsedMs / 1000)].filter(Boolean).join(', ')}
+        </span>
         {isRunning && (
           <button type="button" class="danger end" aria-expanded={isAsking} onClick={() => setAsking(!isAsking)}>
             Kill…
@@ -86,12 +84,20 @@ function JobOutput({ sweep: { number }, job, version, act }: JobProps & { readon
           </button>
         </div>
       )}
-      <OutputText label="Output" text={stdout.text} />
+    </>
+  );
+}
+
+function JobOutput({ facts, stdout, stderr, notice, command }: SweepJobOutput & { readonly command: string }) {
+  return (
+    <>
+      {(facts !== undefined || stdout.text !== '') && <OutputText label="Output" text={stdout.text} />}
       {stderr.text !== '' && <h3>stderr</h3>}
       {stderr.text !== '' && <OutputText label="Error output" text={stderr.text} />}
       {stdout.skippedBytes + stderr.skippedBytes > 0 && (
-        <p class="muted small">{`This is the end. 'plumpos sweeps output ${number} --job ${job}' prints all.`}</p>
+        <p class="muted small">{`This is the end. '${command}' prints all.`}</p>
       )}
+      {notice !== undefined && <p class="muted small">{sentence(notice)}</p>}
     </>
   );
 }

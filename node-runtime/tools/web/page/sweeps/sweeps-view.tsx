@@ -1,77 +1,95 @@
 // The user's detached sweeps, and the progress, jobs and controls of the chosen one.
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { durationText } from '../../../../common/base/duration.ts';
+import { jobStateText, shownState, sweepNotices } from '../../../../common/display/sweep-text.ts';
 import type { SweepJob, SweepView } from '../../../../common/model/job/submission.ts';
 import type { SweepAction, SweepPanel } from '../../wire.ts';
 import type { ViewProps } from '../actions.ts';
 import { withQuery } from '../api.ts';
-import { dateText, sentence } from '../format.ts';
+import { sentence } from '../format.ts';
 import { Chart, COLOURS } from '../history/chart.tsx';
 import { useFetched } from '../hooks.ts';
 import { JobGrid } from './job-grid.tsx';
-import { stateText, SweepJobPanel } from './sweep-job.tsx';
+import { SweepJobPanel } from './sweep-job.tsx';
+import { byUrgency, SweepList } from './sweep-list.tsx';
 
 const PANEL_INTERVAL_MS = 2000;
 
+/** The view returns to this sweep after a visit to another view. */
+let lastShown = 0;
+
+/** The address names the shown sweep, as in `#sweeps/7`. */
 export function SweepsView({ snapshot, actions }: ViewProps) {
-  const { sweeps } = snapshot;
-  const [chosen, choose] = useState<number>();
-  const shown = sweeps.find(({ number }) => number === chosen) ?? sweeps[0];
-  if (shown === undefined)
+  const { data: sweeps, error } = useFetched<readonly SweepView[]>('sweeps', PANEL_INTERVAL_MS);
+  const number = Number(/^#sweeps\/(\d{1,15})$/.exec(location.hash)?.[1] ?? 0);
+  const first = (sweeps?.find((sweep) => sweep.number === lastShown) ?? sweeps?.toSorted(byUrgency)[0])?.number;
+  useLayoutEffect(() => {
+    if (number !== 0) lastShown = number;
+    else if (first !== undefined) location.replace(`#sweeps/${first}`);
+  }, [number, first]);
+  if (sweeps === undefined) return error === undefined ? null : <p class="warning">{sentence(error)}</p>;
+  if (first === undefined)
     return <p class="panel empty">You have no detached sweeps. Start one with plumpos batch --detach.</p>;
-  return (
-    <>
-      <section class="panel" aria-label="Detached sweeps">
-        <ul class="rows sweeps">
-          {sweeps.map((sweep) => (
-            <li key={sweep.number}>
-              <button type="button" aria-pressed={sweep === shown} onClick={() => choose(sweep.number)}>
-                {`Sweep ${sweep.number}`}
-              </button>
-              <code class="cut">{sweep.command}</code>
-              <progress aria-label={`Progress of sweep ${sweep.number}`} max={sweep.total || 1} value={sweep.done} />
-              <span class="muted">{statusText(sweep, snapshot.time)}</span>
-            </li>
-          ))}
-        </ul>
-      </section>
-      <Sweep key={shown.number} number={shown.number} snapshot={snapshot} actions={actions} />
-    </>
-  );
+  return number === 0 ? null : <Sweep {...{ number, sweeps, snapshot, actions }} />;
 }
 
-function statusText({ state, paused, done, total, failed, expectedEnd, ended, text }: SweepView, now: number): string {
-  const counts = `${done} of ${total}${failed > 0 ? `, ${failed} failed` : ''}`;
-  if (paused === true) return `${counts}; paused`;
-  // A job that hangs lets the expected end pass.
-  const end = ended ?? (Date.parse(expectedEnd ?? '') > now ? expectedEnd : undefined);
-  const label = ended === undefined && end !== undefined ? 'expected end' : state;
-  return `${counts}; ${label}${end === undefined ? '' : ` ${dateText(Date.parse(end))}`}${text === undefined ? '' : `: ${text}`}`;
-}
-
-function Sweep({ number, snapshot, actions }: ViewProps & { readonly number: number }) {
+function Sweep({
+  number,
+  sweeps,
+  snapshot,
+  actions,
+}: ViewProps & { readonly number: number; readonly sweeps: readonly SweepView[] }) {
   const [changes, setChanges] = useState(0);
-  const [job, setJob] = useState<number>();
-  const { data: panel, error } = useFetched<SweepPanel>(
-    withQuery('sweeps/panel', { number }),
-    PANEL_INTERVAL_MS,
-    changes,
-  );
+  const { data, error } = useFetched<SweepPanel>(withQuery('sweeps/panel', { number }), PANEL_INTERVAL_MS, changes);
+  // The answer for the previous sweep, or for one that was removed, stays until another one arrives.
+  const panel = data?.number === number && sweeps.some((sweep) => sweep.number === number) ? data : undefined;
   const act = (action: SweepAction) =>
     void actions.steerSweep(number, action).then(() => setChanges((count) => count + 1));
-  if (panel === undefined) return error === undefined ? null : <p class="warning">{sentence(error)}</p>;
   const { change, start } = snapshot.refusals;
-  const onPick = change === undefined ? setJob : undefined;
+  const warnings =
+    error === undefined ? panel && [...sweepNotices(panel), ...(panel.advice?.match(/.+/g) ?? [])] : [error];
   return (
     <>
-      <Controls panel={panel} refusal={panel.ended === undefined ? change : start} act={act} />
-      <div class="sweep">
-        <JobGrid grid={panel.grid} total={panel.total} chosen={job} onPick={onPick} />
-        <Timeline panel={panel} />
-        <ListedJobs panel={panel} onPick={onPick} />
-        {onPick && <SweepJobPanel key={job} sweep={panel} job={job} version={changes} onPick={onPick} act={act} />}
-      </div>
+      <SweepList
+        sweeps={sweeps.map((sweep) => (sweep.number === number && panel) || sweep)}
+        shown={number}
+        now={snapshot.time}
+      />
+      {panel && (
+        <Controls
+          key={`controls ${number}`}
+          panel={panel}
+          refusal={panel.ended === undefined ? change : start}
+          act={act}
+        />
+      )}
+      {warnings?.map((text) => (
+        <p key={text} class="warning">
+          {sentence(text)}
+        </p>
+      ))}
+      {panel && <Jobs key={number} panel={panel} version={changes} act={change === undefined ? act : undefined} />}
     </>
+  );
+}
+
+interface JobsProps {
+  readonly panel: SweepPanel;
+  readonly version: number;
+  /** Undefined if the page is read-only. */
+  readonly act: ((action: SweepAction) => void) | undefined;
+}
+
+function Jobs({ panel, version, act }: JobsProps) {
+  const [job, setJob] = useState<number>();
+  const onPick = act && setJob;
+  return (
+    <div class="sweep">
+      <JobGrid grid={panel.grid} total={panel.total} chosen={job} onPick={onPick} />
+      <Timeline panel={panel} />
+      <ListedJobs panel={panel} onPick={onPick} />
+      {act && <SweepJobPanel key={job} sweep={panel} job={job} version={version} onPick={setJob} act={act} />}
+    </div>
   );
 }
 
@@ -87,8 +105,10 @@ function Controls({ panel: { number, paused, ended, throttle, state }, refusal, 
     const { value } = (event.target as HTMLFormElement).elements.namedItem('jobs') as HTMLInputElement;
     act({ action: 'throttle', jobs: value.trim() || 'default' });
   };
+  // The second click of a double click would hit the button that has taken the place of the first.
+  const dropRepeat = (event: MouseEvent) => event.detail > 1 && event.stopPropagation();
   return (
-    <fieldset class="toolbar" disabled={refusal !== undefined}>
+    <fieldset class="toolbar" disabled={refusal !== undefined} onClickCapture={dropRepeat}>
       <legend class="unseen">Actions</legend>
       <h2>{`Sweep ${number}`}</h2>
       {ended === undefined && (
@@ -151,7 +171,7 @@ function ListedJobs({
         <small class="cut muted">{job.lastLines.at(-1)}</small>
       </span>
       <span class="move number">
-        <span class={job.slow === true ? 'slow' : job.state}>{stateText(job)}</span>
+        <span class={shownState(job)}>{jobStateText(job)}</span>
         <small class="muted">
           {[job.host, job.elapsedMs && durationText(job.elapsedMs / 1000)].filter(Boolean).join(', ')}
         </small>

@@ -29,13 +29,15 @@ test('a path leaves its other list when it is added to one', (t) => {
 
 for (const file of ['/', '/home', '/home/alice', '/tmp', '/var', '/proc/1', '/run/plumpos', '/home/alice/.cache'])
   test(`${file} cannot be listed, and no hint suggests it`, (t) => {
-    t.throws(() => changedList(undefined, { read: [file] }, alice), { message: /cannot be listed/ });
+    t.throws(() => changedList({ write: [], read: [], hide: [] }, { read: [file] }, alice), {
+      message: /cannot be listed/,
+    });
     t.notRegex(remedyFor(file, 'read', alice.home), /plumpos confine/);
   });
 
 test('a user whose home directory counts as installed software cannot be confined', (t) => {
   const change = { write: ['/var/lib/builder/project'] };
-  t.throws(() => changedList(undefined, change, { uid: 99, home: '/var/lib/builder' }), {
+  t.throws(() => changedList({ write: [], read: [], hide: [] }, change, { uid: 99, home: '/var/lib/builder' }), {
     message: /is in \/var\/lib/,
   });
 });

@@ -52,6 +52,17 @@ test('a start waits for a requested member that is suspect, but not for one that
   await t.throwsAsync(room.run('n2', { pid: 1002 }), { message: 'none of the requested members is available' });
 });
 
+test('a requested migration waits for a target that is suspect', async (t) => {
+  const room = new MoveRoom();
+  const job = await room.run('n1');
+  room.member('n2').suspect = true;
+  const moving = room.home.move(job, { member: room.member('n2').host.overlay });
+  await room.clock.passGently(4000);
+  t.is(room.hostName(job), 'n1');
+  room.member('n2').suspect = false;
+  t.like(await room.outcome(moving), { from: 'n1', to: 'n2' });
+});
+
 test('a missing program leaves nothing behind', async (t) => {
   const room = new MoveRoom();
   await t.throwsAsync(room.run('n1', { argv: ['missing'] }), { message: 'nothing to run' });

@@ -11,7 +11,9 @@ const STATES = {
   '/fails': () => Promise.reject(new Error('no answer')),
   '/hangs': () => new Promise(() => {}),
 };
-const holding = (path: string, as = 'files') => ({ checkpoint: { spec: {}, dump: {}, [as]: [{ path, ...FILE }] } });
+const holding = (path: string, as = 'files') => ({
+  checkpoint: { spec: { user: {} }, dump: {}, [as]: [{ path, ...FILE }] },
+});
 
 async function verdicts(entries: readonly object[], pid?: number) {
   const room = new MoveRoom();
@@ -38,7 +40,10 @@ test('the list says why a checkpoint cannot be resumed', async (t) => {
 });
 
 test('what only a new deputy lacks counts once the job has ended', async (t) => {
-  const entries = [holding('/short', 'outputs'), { checkpoint: { spec: { extras: [{ fd: 3, kind: 'in' }] } } }];
+  const entries = [
+    holding('/short', 'outputs'),
+    { checkpoint: { spec: { user: {}, extras: [{ fd: 3, kind: 'in' }] }, dump: {} } },
+  ];
   t.deepEqual(await verdicts(entries, 4711), [undefined, undefined]);
   t.regex((await verdicts(entries)).join(), /^\/short has shrunk .*,its descriptor 3 is a pipe/);
 });

@@ -17,3 +17,17 @@ test('delayed requests of an aborted migration are refused and do not disturb th
   await home.resume(ref, 3);
   t.deepEqual(done, ['quiet 2', 'resume 2', 'quiet 3', 'resume 3']);
 });
+
+test('a reservation that its discard has overtaken leaves no guest', async (t) => {
+  const [guests, address] = [new Set(), Promise.withResolvers()];
+  const ops = {
+    reserve: ({ id }) => address.promise.then(() => guests.add(id)),
+    discard: async ({ id }) => (guests.delete(id), {}),
+  };
+  const home = new HostRequestGuard(ops, () => undefined).for(ref.home);
+  const reserving = home.reserve(ref, {});
+  await home.discard(ref);
+  address.resolve();
+  await t.throwsAsync(reserving);
+  t.is(guests.size, 0);
+});

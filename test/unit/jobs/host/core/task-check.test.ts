@@ -20,6 +20,7 @@ const expected: Expected = {
     tasks: [{ pid: 4711, name: 'awk', stopped: false, files: [...files, '/tmp/gone (deleted)'] }],
   },
   net: 'net:[2]',
+  hasLockFilter: true,
   host,
   mounts: [
     { path: '/', type: 'fuse.homefs' },
@@ -36,7 +37,7 @@ const task: RestoredTask = {
   gids: [1000, 1000, 1000, 1000],
   groups: [44, 1000],
   noNewPrivileges: true,
-  filtered: true,
+  filters: 2,
   oomProtected: false,
   capabilities: ['0000000000000000'],
   files,
@@ -78,6 +79,7 @@ test('forged credentials, files, namespaces and tasks are each detected', (t) =>
     [{ files: [...files, '/etc/shadow'] }, /holds \/etc\/shadow/],
     [{ files: [...files, '/proc/sysrq-trigger'] }, /holds \/proc\/sysrq-trigger/],
     [{ root: '/home/alice/like-a-root' }, /has the root directory \/home\/alice\/like-a-root/],
+    [{ filters: 1 }, /has no seccomp filter/],
     [{ realTime: true }, /may use real-time scheduling/],
     [{ state: 'R' }, /not stopped/],
     [{ name: 'sh' }, /is called 'sh'/],
@@ -92,9 +94,9 @@ test('forged credentials, files, namespaces and tasks are each detected', (t) =>
 });
 
 test('a thread with different credentials is detected', (t) => {
-  t.deepEqual(checkThreads([task, task], expected.spec), []);
+  t.deepEqual(checkThreads([task, task], expected), []);
   const root = { ...task, pid: 4713, uids: [1000, 0, 0, 0], capabilities: ['000001ffffffffff'] };
-  t.regex(checkThreads([task, root], expected.spec).join(), /thread 4713 has uid.*thread 4713 has capabilities/);
+  t.regex(checkThreads([task, root], expected).join(), /thread 4713 has uid.*thread 4713 has capabilities/);
 });
 
 test('extra mounts, missing mounts and unsafe mount options are detected', (t) => {

@@ -9,7 +9,7 @@ import { useBuiltReader } from '../../../../helpers/system/task-reader.ts';
 await useBuiltReader();
 
 /** Returns what the target finds after a restore, and whether the source looked as often as `look`. */
-async function replaceAt(look) {
+function replaceAt(look) {
   using scratch = mkdtempDisposableSync(`${realpathSync(tmpdir())}/held-`);
   const path = `${scratch.path}/held`;
   for (const name of [path, `${path}.new`]) writeFileSync(name, '');
@@ -22,37 +22,22 @@ async function replaceAt(look) {
       return process.pid;
     },
   };
-  const { files, paths } = await listHeld([task], { mounts: [{ path: scratch.path }] });
+  const { files, paths } = listHeld([task], { mounts: [{ path: scratch.path }] });
   const restored = { path, inode: String(statSync(path, { bigint: true }).ino) };
   closeSync(fd);
   return { problems: replacedFiles({ files, tasks: [{ files: paths[0] }] }, [restored]), isReplaced: looks >= look };
 }
 
-test('the target notices a replaced file, at whichever moment of the listing it was replaced', async (t) => {
+test('the target notices a replaced file, at whichever moment of the listing it was replaced', (t) => {
   for (let look = 1; ; look++) {
-    const { problems, isReplaced } = await replaceAt(look);
+    const { problems, isReplaced } = replaceAt(look);
     t.is(problems.length, isReplaced ? 1 : 0, `replaced at look ${look}`);
     if (!isReplaced) break;
   }
 });
 
-test('a file is write-only if all its descriptors are, and is appended to if one of them appends', async (t) => {
-  using scratch = mkdtempDisposableSync(`${realpathSync(tmpdir())}/held-`);
-  for (const [modes, isWriteOnly, appends] of [
-    [['w'], true, false],
-    [['a', 'w'], true, true],
-    [['r', 'w'], false, false],
-    [['w+'], false, false],
-  ] as const) {
-    const fds = modes.map((mode) => openSync(`${scratch.path}/held`, mode));
-    const { files } = await listHeld([{ name: 'node', hostPid: process.pid }], { mounts: [{ path: scratch.path }] });
-    for (const fd of fds) closeSync(fd);
-    t.like(files, [{ isWriteOnly, appends }], modes.join());
-  }
-});
-
-test('a task whose mappings cannot be read does not count as one that holds no files', async (t) => {
-  await t.throwsAsync(listHeld([{ name: 'gone', hostPid: 2 ** 22 }], { mounts: [] }), {
+test('a task whose mappings cannot be read does not count as one that holds no files', (t) => {
+  t.throws(() => listHeld([{ name: 'gone', hostPid: 2 ** 22 }], { mounts: [] }), {
     message: /cannot read .*maps/,
   });
 });

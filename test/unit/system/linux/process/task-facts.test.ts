@@ -1,9 +1,6 @@
 // Reading a task's status, descriptors and namespaces from /proc.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import test from 'ava';
 import {
-  mayHoldLocks,
   parseStatus,
   readDescriptors,
   readHeldPaths,
@@ -45,14 +42,3 @@ test('the facts of the current process can be read, and a missing process gives 
   t.true(readHeldPaths(process.pid).includes(process.execPath));
   t.regex(readNamespaces('self').net, /^net:\[\d+\]$/);
 });
-
-const locks = test.macro(async (t, script: string, expected: boolean) => {
-  const child = spawn('bash', ['-c', `${script}; echo ready; read -r`, import.meta.filename]);
-  t.teardown(() => void child.kill());
-  await once(child.stdout, 'data');
-  t.is(mayHoldLocks([Number(child.pid)]), expected);
-});
-
-test('a task with an open file and no lock needs no listing of locks', locks, 'exec 9<"$0"', false);
-test('a task that holds a lock needs a listing of locks', locks, 'exec 9<"$0"; flock -s 9', true);
-test('a task with many descriptors needs a listing of locks', locks, 'for i in {1..70}; do exec {fd}<"$0"; done', true);

@@ -7,7 +7,7 @@ import { programsOf, ProgramVersions } from '#runtime/tools/commands/sweeps/prog
 import { programsIn, sweepRow, sweepView } from '#runtime/tools/client/store/sweep-rows.ts';
 import { reopenSweep } from '#runtime/tools/commands/sweeps/retry-sweep.ts';
 import { closeSweep, endSweep } from '#runtime/tools/commands/sweeps/sweep-end.ts';
-import { editNotices } from '#runtime/tools/commands/sweeps/sweep-notices.ts';
+import { editNotices } from '#runtime/common/display/sweep-text.ts';
 import { storeWithSweeps } from '../../../../helpers/tools/sweep-store.ts';
 
 function project(t: ExecutionContext): string {

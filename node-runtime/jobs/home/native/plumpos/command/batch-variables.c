@@ -45,3 +45,8 @@ int batch_take_confirmation(void)
 {
 	return take_number(CONFIRM_VARIABLE, 0) > 0;
 }
+
+int batch_take_reuse(void)
+{
+	return take_number(REUSE_VARIABLE, 0) > 0;
+}

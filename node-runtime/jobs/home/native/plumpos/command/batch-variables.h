@@ -14,4 +14,7 @@ int batch_take_inner(void);
 /* Returns whether the job may start only after the parent has confirmed that. */
 int batch_take_confirmation(void);
 
+/* Returns whether the batch may have a next command for the job. */
+int batch_take_reuse(void);
+
 #endif

@@ -39,6 +39,12 @@ struct generations {
  */
 int ask_run(const struct text *request, struct job *job, int keep_trying);
 
+/*
+ * Sends the run request for the job's next command. Returns whether home has agreed. If the answer is lost, this asks
+ * again until the descriptor `interrupt` is readable, because home would otherwise take that command for done.
+ */
+int ask_next(const struct text *request, int interrupt);
+
 /* Asks home to keep the job that this process is in, so that it can start inner jobs. Returns whether home agrees. */
 int ask_to_be_outer(void);
 
@@ -56,5 +62,8 @@ void ask_delivered(const struct job *job);
 
 /* Lists the signals that the job has not got yet, with bit 0 for signal 1. Returns -1 if the agent does not answer. */
 int ask_late_signals(const struct job *job, uint64_t signals);
+
+/* Passes on the reason for which the deputy fails the job. Returns -1 if the agent does not answer. */
+int ask_refused(const struct job *job, const char *text);
 
 #endif

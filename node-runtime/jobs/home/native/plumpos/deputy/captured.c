@@ -10,6 +10,7 @@
 
 #include "native/tunnel.h"
 #include "../io/extras.h"
+#include "services.h"
 #include "signals.h"
 
 /* All signals are blocked. The job decides which it ignores, and may change its mind. */
@@ -35,6 +36,14 @@ static void append_meanwhile(int fd)
 		appending[appending_count++] = fd;
 }
 
+int captured_is_appending(int fd)
+{
+	for (int i = 0; i < appending_count; i++)
+		if (appending[i] == fd)
+			return 1;
+	return 0;
+}
+
 void captured_stop_appending(void)
 {
 	while (appending_count > 0) {
@@ -53,8 +62,14 @@ int captured_adopt(const char *text, struct job *job, struct local *local)
 		return -1;
 	signals_watch_parent(parent);
 	for (text += used; sscanf(text, " %u:%c%n", &fd, &letter, &used) == 2; text += used) {
+		if (letter == 'n') {
+			services_name_port(fd);
+			continue;
+		}
 		if (letter == 'f')
 			append_meanwhile((int)fd);
+		else if (letter == 's' && fd == STDERR_FILENO && captured_is_appending(STDOUT_FILENO))
+			appending[appending_count++] = STDERR_FILENO;
 		if (fd < 3) {
 			kinds[fd] = letter == 't' ? KIND_TTY : letter == 'f' ? KIND_FILE : letter == 's' ? KIND_SAME : KIND_PIPE;
 			continue;
@@ -74,6 +89,8 @@ int captured_adopt(const char *text, struct job *job, struct local *local)
 		open("/dev/null", O_RDWR); /* gets the lowest free number */
 	}
 	stop_ignoring_signals();
+	/* The originals of the job's other processes live on as stand-ins, and a zombie would keep a lock alive. */
+	sigaction(SIGCHLD, &(struct sigaction){ .sa_handler = SIG_DFL, .sa_flags = SA_NOCLDWAIT }, NULL);
 	if (*text != 0 || local_inspect(local, 0, 0) < 0)
 		return -1;
 	for (int i = 0; i < 3; i++)

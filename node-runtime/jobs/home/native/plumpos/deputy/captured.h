@@ -11,4 +11,7 @@ int captured_adopt(const char *text, struct job *job, struct local *local);
 /* Ends the protection of the job's output files, once their offsets have been adopted. */
 void captured_stop_appending(void);
 
+/* Whether the descriptor appends only for now, while the job writes its file at an offset of its own. */
+int captured_is_appending(int fd);
+
 #endif

@@ -46,6 +46,35 @@ void ask_expect_failure(void)
 	is_noted = 1;
 }
 
+int ask_expects_failure(void)
+{
+	return is_noted || has_failure;
+}
+
+/* The first one is enough to fail the job at home. */
+static char refusal[256];
+
+void ask_note_refusal(const char *text)
+{
+	warnings_raise(text);
+	has_failure = 1;
+	if (*refusal == 0)
+		snprintf(refusal, sizeof refusal, "%s", text);
+}
+
+long ask_report_refusal(const struct job *job)
+{
+	static int is_reported;
+	static long long due_at;
+	if (*refusal == 0 || is_reported)
+		return -1;
+	if (time_until(due_at) == 0) {
+		is_reported = ask_refused(job, refusal) == 0;
+		due_at = monotonic_ms() + MAX_RETRY_MS;
+	}
+	return time_until(due_at);
+}
+
 static void read_end_lines(int fd)
 {
 	char line[MAX_LINE];
@@ -83,11 +112,13 @@ static void report_end(const struct job *job, int wait_status, int is_outlived, 
 		text_record(&request, "usage=%llu %llu", used_cpu_ms, used_resident_kb);
 	if (wait_status != 0)
 		describe_space(&request);
+	if (*refusal != 0)
+		text_record(&request, "refusal=%s", refusal);
 	if (is_outlived)
 		text_record(&request, "outlived=1");
 	int needs_answer = keep_trying || (services_are_confined() && wait_status == 0);
 	/* A job with a note fails in any case, so it waits only for as long as a restart of the agent takes. */
-	for (int tries = needs_answer ? 150 : is_noted ? 8 : 1; tries > 0; tries--) {
+	for (int tries = needs_answer ? 150 : is_noted || has_failure ? 8 : 1; tries > 0; tries--) {
 		int fd = unix_connect(inner_run_socket(), 0);
 		int answered = fd >= 0 && send_request(fd, &request) == 0 && read_line(fd, line) >= 0;
 		if (answered)

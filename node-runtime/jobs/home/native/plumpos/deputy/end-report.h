@@ -22,4 +22,13 @@ void ask_hand_over(unsigned char verdict);
 /* The job's host has reported that a note at home fails the job. */
 void ask_expect_failure(void);
 
+/* Whether that has happened, or the deputy itself fails the job. */
+int ask_expects_failure(void);
+
+/* Fails the job, and prints why. */
+void ask_note_refusal(const char *text);
+
+/* Tells the agent of that, so that no checkpoint hides it. Returns the time in ms until the next call is due, or -1. */
+long ask_report_refusal(const struct job *job);
+
 #endif

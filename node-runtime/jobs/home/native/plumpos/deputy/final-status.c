@@ -6,6 +6,7 @@
 
 #include "../io/inputs.h"
 #include "../io/outputs.h"
+#include "../io/repeats.h"
 #include "native/tunnel.h"
 
 enum { FAILED = 1 << 8 }; /* exit status 1, encoded as in wait(2) */
@@ -22,5 +23,7 @@ int final_wait_status(int wait_status)
 	reported_error = read_error;
 	if (outputs_have_lost_program() || tunnel_has_lost_descriptors())
 		return GIVEN_UP << 8;
-	return wait_status == 0 && (outputs_are_incomplete() || read_error != 0) ? FAILED : wait_status;
+	return wait_status == 0 && (outputs_are_incomplete() || repeats_have_spliced() || read_error != 0)
+	               ? FAILED
+	               : wait_status;
 }

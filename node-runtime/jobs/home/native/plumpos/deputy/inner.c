@@ -33,6 +33,12 @@ int inner_has_sockets(void)
 	return statfs(INNER_RUN_SOCKET, &files) == 0 && files.f_type != FUSE_SUPER_MAGIC;
 }
 
+void inner_pass_barrier(void)
+{
+	if (inner_is_active())
+		statfs("/", &(struct statfs){ 0 });
+}
+
 int inner_names_private_files(char **program)
 {
 	clues_read(program);

@@ -5,7 +5,7 @@
 /* Whether this process is inside a job. */
 int inner_is_active(void);
 
-/* The sockets of the agent and the relay. A job has no /run, and finds them in SPOOL_DIR. */
+/* The sockets of the agent and the relay. A job has no /run, and finds them in INNER_DIR. */
 const char *inner_run_socket(void);
 const char *inner_relay_socket(void);
 
@@ -14,5 +14,8 @@ int inner_has_sockets(void);
 
 /* Whether the command or its script names /dev/shm, which an inner job would not share with the outer one. */
 int inner_names_private_files(char **program);
+
+/* Inside a job: waits until its writes are at home, and it sees all changes there. */
+void inner_pass_barrier(void);
 
 #endif

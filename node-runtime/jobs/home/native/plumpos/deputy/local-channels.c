@@ -8,6 +8,7 @@
 #include "../io/outputs.h"
 #include "../io/rewind.h"
 #include "../io/terminal.h"
+#include "lock-names.h"
 #include "native/channel-table.h"
 #include "native/tunnel.h"
 #include "services.h"
@@ -30,6 +31,7 @@ void local_channels_open(const struct job *job, const struct local *local)
 	extras_open();
 	rewind_open(job);
 	services_open();
+	lock_names_start();
 }
 
 int local_channels_receive(const struct stream_frame *frame)

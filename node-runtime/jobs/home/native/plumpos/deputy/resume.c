@@ -54,6 +54,10 @@ void resume_parse(struct options *options, char **args)
 			options->detach = 1;
 		else if (strcmp(*args, "--edited-input") == 0)
 			text_record(&options->request, "editedinput=1");
+		else if (strcmp(*args, "--no-undo") == 0)
+			text_record(&options->request, "noundo=1");
+		else if (strcmp(*args, "--send-again") == 0)
+			text_record(&options->request, "sendagain=1");
 		else if (strcmp(*args, "--ssh-agent") == 0)
 			services_option("sshagent=1");
 		else if ((value = value_of("--forward", &args)) != NULL)

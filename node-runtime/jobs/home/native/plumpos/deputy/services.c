@@ -9,6 +9,7 @@
 #include <linux/inet_diag.h>
 #include <linux/netlink.h>
 #include <netinet/in.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -19,6 +20,7 @@
 #include "native/clock.h"
 #include "native/tunnel.h"
 #include "native/unix.h"
+#include "end-report.h"
 #include "inner.h"
 
 enum { REFRESH_MS = 1000, TASKS_PER_REFRESH = 2000, STATE_LISTEN = 10 };
@@ -28,8 +30,10 @@ struct ports {
 	size_t count;
 };
 
-static struct ports forwarded, published, announced;
-static int forwards_agent, shares_network, is_confined;
+static struct ports forwarded, published, announced, refused;
+/* It has a bit for each port that the job's command names. */
+static unsigned char named[65536 / 8];
+static int forwards_agent, shares_network, is_confined, reaches_all, stays;
 static long long refresh_at;
 
 static int has(const struct ports *ports, unsigned port)
@@ -46,6 +50,11 @@ static void add(struct ports *ports, unsigned port)
 		ports->at[ports->count++] = port;
 }
 
+void services_name_port(unsigned port)
+{
+	named[port / 8 % sizeof named] |= (unsigned char)(1 << port % 8);
+}
+
 void services_option(const char *record)
 {
 	const char *colon = strrchr(record, ':');
@@ -53,9 +62,18 @@ void services_option(const char *record)
 		add(&forwarded, (unsigned)atoi(record + 8));
 	else if (strncmp(record, "publish=", 8) == 0)
 		add(&published, (unsigned)atoi(colon == NULL ? record + 8 : colon + 1));
+	else if (strncmp(record, "named=", 6) == 0)
+		services_name_port((unsigned)atoi(record + 6));
+	stays |= strcmp(record, "stays=1") == 0;
+	reaches_all |= strcmp(record, "allports=1") == 0;
 	forwards_agent |= strcmp(record, "sshagent=1") == 0;
 	shares_network |= strcmp(record, "net=host") == 0;
 	is_confined |= strcmp(record, "confined=1") == 0;
+}
+
+int services_share_memory(void)
+{
+	return stays;
 }
 
 int services_are_confined(void)
@@ -105,7 +123,7 @@ static void note_listener(const struct inet_diag_msg *socket, struct search *sea
 	/* In the network of an outer job, every listener is the user's or stands for one of hers at home. */
 	int is_own = socket->idiag_uid == geteuid() || inner_is_active();
 	/* The job itself must be able to bind a port that it publishes. */
-	if (service.rank == 0 || !is_own || has(&published, port) || (is_confined && !has(&forwarded, port)))
+	if (service.rank == 0 || !is_own || has(&published, port))
 		return;
 	add(&search->ports, port);
 	if (port == search->wanted && service.rank > search->found.rank)
@@ -146,7 +164,13 @@ void services_describe(struct text *request)
 {
 	if (shares_network)
 		return;
+	memset(named, 0, sizeof named);
+	for (size_t at = 0; at < request->length; at += strlen(request->bytes + at) + 1)
+		if (strncmp(request->bytes + at, "named=", 6) == 0)
+			services_option(request->bytes + at);
 	announced = reachable_ports();
+	/* The request carries the first list. A captured or resumed job skips this call, and gets its list at once. */
+	refresh_at = monotonic_ms() + REFRESH_MS;
 	for (size_t i = forwarded.count; i < announced.count; i++)
 		text_record(request, "forward=%u", announced.at[i]);
 }
@@ -164,6 +188,25 @@ static int connect_loopback(struct service service, unsigned port)
 	return -1;
 }
 
+/* A confined job's host may have written the script that names a port. */
+static int may_reach(unsigned port)
+{
+	return stays || reaches_all || has(&forwarded, port) || (!is_confined && (named[port / 8 % sizeof named] >> port % 8 & 1));
+}
+
+static int refuse(unsigned port)
+{
+	char text[200], variable[64] = "";
+	/* `plumpos sh` and a captured process take no options. */
+	if (!is_confined)
+		snprintf(variable, sizeof variable, ", or export NEEDS_PORT=%u", port);
+	snprintf(text, sizeof text, "the job fails, because it tried to reach your port %u, which it was not given (add --forward %u%s)", port, port, variable);
+	if (!has(&refused, port) && refused.count < MAX_FORWARDED_PORTS)
+		ask_note_refusal(text);
+	add(&refused, port);
+	return -1;
+}
+
 /* The owner of a port is checked for each connection, because another user may have taken it since it was announced. */
 static int connect_service(unsigned port)
 {
@@ -173,14 +216,13 @@ static int connect_service(unsigned port)
 		return forwards_agent && agent != NULL ? unix_connect(agent, SOCK_NONBLOCK) : -1;
 	find_listeners(&search);
 	if (search.found.rank > 0)
-		return connect_loopback(search.found, port);
+		return may_reach(port) ? connect_loopback(search.found, port) : refuse(port);
 	return has(&forwarded, port) ? connect_loopback(ipv4_service(0), port) : -1;
 }
 
 void services_open(void)
 {
 	tunnel_open((struct tunnel_end){ .out = &sources[CHANNEL_TUNNEL_IN], .in = &sinks[CHANNEL_TUNNEL_OUT], .connect = connect_service });
-	refresh_at = monotonic_ms() + REFRESH_MS;
 }
 
 void services_announce_again(void)

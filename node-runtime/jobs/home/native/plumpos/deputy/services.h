@@ -4,10 +4,13 @@
 
 #include "native/text.h"
 
-/* Notes a record of the user's options if it concerns the services: forward=, sshagent=, publish= or net=. */
+/* Notes a record of the user's options or of home's answer, if it concerns the services. */
 void services_option(const char *record);
 
-/* Adds a `forward=` record for each port on which one of the user's processes listens. */
+/* Lets the job reach this port if one of the user's processes listens on it. Any other port of hers fails the job. */
+void services_name_port(unsigned port);
+
+/* Takes the request's `named=` records, and adds a `forward=` record for each port on which the user listens. */
 void services_describe(struct text *request);
 
 /* Opens the tunnel. Call it once the channels exist. */
@@ -21,5 +24,8 @@ void services_announce_again(void);
 
 /* Whether home has said that the job is confined. It then reaches only the ports of --forward. */
 int services_are_confined(void);
+
+/* Whether the job has home's own /dev/shm. */
+int services_share_memory(void);
 
 #endif

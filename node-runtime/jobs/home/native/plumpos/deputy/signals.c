@@ -3,6 +3,7 @@
 #include "signals.h"
 
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
@@ -10,6 +11,8 @@
 #include <unistd.h>
 
 #include "../io/terminal.h"
+#include "end-report.h"
+#include "services.h"
 #include "witness.h"
 
 static uint64_t continued; /* the offset after the last forwarded SIGCONT */
@@ -19,12 +22,29 @@ static unsigned times_received[NSIG];
 /* The C libraries reserve this signal, so no program expects it from another process. */
 enum { ON_PARENT_DEATH = 32 };
 static pid_t watched_parent;
+static int outlives_parent;
 
 void signals_watch_parent(pid_t parent)
 {
 	watched_parent = parent;
-	prctl(PR_SET_PDEATHSIG, ON_PARENT_DEATH);
-	kill(getpid(), ON_PARENT_DEATH); /* it may have exited already */
+}
+
+void signals_outlive_parent(void)
+{
+	outlives_parent = 1;
+}
+
+/* SIGKILL is not passed on, because a kill(-1) in the job or the shutdown of its host sends it too. */
+void signals_send_to_parent(uint64_t signals)
+{
+	char text[160];
+	for (int number = 1; number < NSIG && getppid() == watched_parent; number++) {
+		if (!(signals >> (number - 1) & 1) ||
+		    (number != SIGKILL && !services_are_confined() && kill(watched_parent, number) == 0))
+			continue;
+		snprintf(text, sizeof text, "the job fails, because it sent signal %d to its parent, which did not get that", number);
+		ask_note_refusal(text);
+	}
 }
 
 static void forward(struct source *to, int number, int to_group)
@@ -47,9 +67,11 @@ void signals_rewind(struct source *to, uint64_t offset)
 		forward(to, pending[i] & 127, pending[i] & 128);
 }
 
-static int is_own_pipe(const struct signalfd_siginfo *info)
+/* It is about a pipe or a child of the deputy itself. */
+static int is_own(const struct signalfd_siginfo *info)
 {
-	return info->ssi_signo == SIGPIPE && info->ssi_pid == (uint32_t)getpid();
+	return (info->ssi_signo == SIGPIPE && info->ssi_pid == (uint32_t)getpid()) ||
+	       (info->ssi_signo == SIGCHLD && info->ssi_code > 0);
 }
 
 /* ssi_code > 0 means that the kernel sent the signal, for a terminal key. */
@@ -76,6 +98,10 @@ int signals_open(void)
 	sigaddset(&set, SIGPIPE);
 	/* glibc's sigprocmask, which the sanitized build has, would leave the signals of its threads unblocked. */
 	syscall(SYS_rt_sigprocmask, SIG_SETMASK, &set, NULL, (NSIG - 1) / 8);
+	if (!ends_with_parent() && !outlives_parent && watched_parent != 0) {
+		prctl(PR_SET_PDEATHSIG, ON_PARENT_DEATH);
+		kill(getpid(), ON_PARENT_DEATH); /* it may have exited already */
+	}
 	return signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
@@ -101,7 +127,7 @@ int signals_take(int fd, struct source *to, const struct local *local)
 			forward(to, END_WITH_PROGRAM, 0);
 		if (number == SIGWINCH && local->terminal >= 0)
 			resized = 1;
-		else if (!is_own_pipe(&info))
+		else if (!is_own(&info))
 			forward(to, number, is_for_group(&info));
 	}
 	return resized;

@@ -17,8 +17,14 @@ void signals_stop(int number, struct source *to, struct local *local);
 /* Continues the channel at `offset`, with the signals that the job has not acknowledged. */
 void signals_rewind(struct source *to, uint64_t offset);
 
-/* Makes signals_take tell the job when this parent of ours has exited. All signals must be blocked. */
+/* Makes signals_take tell the job when this parent of ours has exited. */
 void signals_watch_parent(pid_t parent);
+
+/* Hides the exit of that parent from the job. Call it before signals_open, if the parent is only a helper of ours. */
+void signals_outlive_parent(void);
+
+/* Bit 0 stands for signal 1. The job fails if the parent must not get one of them. */
+void signals_send_to_parent(uint64_t signals);
 
 unsigned signals_times_received(int number);
 

@@ -2,7 +2,6 @@
 #define _GNU_SOURCE
 #include "witness.h"
 
-#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,14 +19,6 @@
 
 static pid_t witness;
 static unsigned long long unreported; /* the signals that earlier witnesses saw; bit n-1 is signal n */
-
-static void read_text(const char *path, char *text, size_t capacity)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t n = read_some(fd, text, capacity - 1);
-	text[n < 0 ? 0 : n] = 0;
-	close(fd);
-}
 
 /* With the program's name or arguments, the witness would be hit by `pkill` and counted by `pgrep`. */
 static void drop_program_name(void)

@@ -147,7 +147,7 @@ static enum role role_of_file(int fd, const struct stat *state, int has_path, in
 	if (takes_lock && !is_sent_away)
 		return ROLE_REAL;
 	if (S_ISDIR(state->st_mode) || mode == O_RDWR)
-		return has_path && !(flags & O_APPEND) ? ROLE_FILE : ROLE_REAL;
+		return has_path && !(flags & O_APPEND) && !(takes_lock && holds_lock(fd)) ? ROLE_FILE : ROLE_REAL;
 	if (has_path && !holds_lock(fd) && (mode == O_RDONLY || takes_lock || !local_is_shared(fd, state)))
 		return ROLE_FILE;
 	return mode == O_RDONLY ? ROLE_INPUT : ROLE_OUTPUT;

@@ -13,6 +13,7 @@
 #include "native/clock.h"
 #include "native/homefs-calls.h"
 #include "../deputy/batch-report.h"
+#include "output-log.h"
 #include "warnings.h"
 
 enum { ATOMIC_WRITE_BYTES = 4096, STDERR_GRACE_MS = 3000 };
@@ -52,14 +53,11 @@ void outputs_report_loss(int error, const unsigned char *path, size_t length)
 	warnings_seek_end();
 	if (error == HOMEFS_GIVEN_UP)
 		fprintf(stderr, "plumpos run: the job was given up, because it shares a mapping of %s with another job that was\n", shown);
-	else if (error == HOMEFS_DATABASE_CONFLICT)
-		fprintf(stderr, "plumpos run: could not write all output of the job: %s: another member writes this LMDB database too; "
-			"run all of its writers on one member, with --only\n", shown);
 	else if (has_lost_program)
 		fprintf(stderr, "plumpos run: %s was overwritten while the job was running it\n", length > 0 ? shown : "a program");
 	else if (error == HOMEFS_PAGE_CONFLICT)
-		fprintf(stderr, "plumpos run: could not write all output of the job: %s: another writer changed the same page, "
-			"and the job's host had too little memory to merge the changes\n", length > 0 ? shown : "a mapped file");
+		fprintf(stderr, "plumpos run: could not write all output of the job: %s: another PC has changed the same part of this mapped file; "
+			"lock it with flock, or run all of its writers on one member, with --only\n", length > 0 ? shown : "a mapped file");
 	else
 		fprintf(stderr, "plumpos run: could not write all output of the job: %s%s%s\n", shown, length > 0 ? ": " : "", strerror(error));
 }
@@ -82,16 +80,20 @@ int outputs_are_incomplete(void)
 static void write_output(struct sink *sink, short events, const struct local *local)
 {
 	int is_nonblocking = fcntl(sink->fd, F_GETFL) & O_NONBLOCK;
-	size_t max = local_is_kind(sink->fd, S_IFREG) ? sink->ring.size : ATOMIC_WRITE_BYTES;
+	int is_file = local_is_kind(sink->fd, S_IFREG);
+	size_t max = is_file ? sink->ring.size : ATOMIC_WRITE_BYTES;
 	ssize_t n = 1;
 	if (events & (POLLERR | POLLHUP)) { /* POLLHUP comes from a socket or a terminal */
 		reader_gone(sink, local);
 		return;
 	}
+	if (is_file && sink == &sinks[CHANNEL_OUT] && ring_used(&sink->ring) > 0)
+		output_log_before_write(sink->fd, sink->ring.base, ring_used(&sink->ring));
 	for (int repeat = 1; repeat && n > 0 && ring_used(&sink->ring) > 0; repeat = is_nonblocking)
 		n = ring_write(&sink->ring, sink->fd, max);
-	if (n < 0 && errno != EAGAIN && errno != EINTR) {
-		int error = errno;
+	int error = errno;
+	output_log_after_write(sink->fd);
+	if (n < 0 && error != EAGAIN && error != EINTR) {
 		batch_report("unwritten", error);
 		outputs_report_loss(error, NULL, 0);
 		reader_gone(sink, local);

@@ -22,6 +22,7 @@ static struct output {
 	uint64_t kept;
 	char path[SCRATCH_PATH_BYTES];
 } outputs[CHANNELS];
+static int is_spliced;
 
 static void close_file(struct output *output, int is_needed)
 {
@@ -81,9 +82,11 @@ static void keep(struct output *output, const struct ring *ring, uint64_t from)
 static void finish(struct output *output)
 {
 	int differs = output->seen.hash != output->delivered.hash;
+	int channel = (int)(output - outputs), is_result = channel != CHANNEL_ERR && channel != CHANNEL_SCREEN;
 	output->is_repeating = 0;
+	is_spliced |= differs && is_result;
 	if (differs)
-		warnings_add("the job repeated its work with other output than the first time%s%s",
+		warnings_add("the job %srepeated its work with other output than the first time%s%s", is_result ? "fails, because it " : "",
 		             *output->path != 0 ? "; the second version is in " : "", output->path);
 	close_file(output, differs);
 }
@@ -133,6 +136,11 @@ void repeats_count(void)
 	for (int i = 0; i < channel_count; i++)
 		if (outputs_include(i))
 			count(&outputs[i], &sinks[i].ring);
+}
+
+int repeats_have_spliced(void)
+{
+	return is_spliced;
 }
 
 void repeats_close(void)

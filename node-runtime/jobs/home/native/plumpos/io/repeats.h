@@ -16,6 +16,9 @@ void repeats_skip(void);
 /* Accounts for the bytes that were written. Call it after the outputs are written. */
 void repeats_count(void);
 
+/* Whether an output other than stderr and the terminal has the beginning of one try and the end of another. */
+int repeats_have_spliced(void);
+
 /* Removes the temporary files of outputs that are still being repeated. */
 void repeats_close(void);
 

@@ -11,6 +11,7 @@
 #include "native/io.h"
 #include "native/text.h"
 #include "../deputy/batch-report.h"
+#include "../deputy/captured.h"
 #include "local.h"
 
 #define PREFIX "plumpos run: warning: "
@@ -19,7 +20,7 @@ static struct text held;
 
 static int has_own_offset(void)
 {
-	return local_is_kind(STDERR_FILENO, S_IFREG) && !(fcntl(STDERR_FILENO, F_GETFL) & O_APPEND);
+	return local_is_kind(STDERR_FILENO, S_IFREG) && (!(fcntl(STDERR_FILENO, F_GETFL) & O_APPEND) || captured_is_appending(STDERR_FILENO));
 }
 
 const char *warnings_line_end(void)

@@ -6,7 +6,7 @@
 #include "../spec.h"
 
 /* A copy has a name with this prefix until it is whole. */
-#define DRAFT_PREFIX ".plumpos-resume-"
+#define DRAFT_PREFIX RESTORED_PREFIX "resume-"
 
 /*
  * Does one step as the job's user, and prints the reason if it fails. The arg= records are STEP, DIRECTORY, NAME, KEY,

@@ -16,6 +16,8 @@
 #include <unistd.h>
 
 #include "native/io.h"
+#include "native/lock-filter.h"
+#include "../directory-locks.h"
 #include "../failure.h"
 #include "../mounts.h"
 #include "../init/sandbox.h"
@@ -71,6 +73,9 @@ int run_criu(struct spec *spec, char **args)
 		/* The agent's cost is per read. The socket holds only references to the job's pages. */
 		setsockopt(FD_PAGES, SOL_SOCKET, SO_SNDBUFFORCE, &(int){ 1 << 20 }, sizeof(int));
 	}
+	/* restore-tty.so installs the filter in the restored pid 1. */
+	if (spec->has_lock_filter && dup2(directory_locks_start(), FD_LOCK_FILTER) < 0)
+		fail("locks of directories");
 	/*
 	 * Mounts mean a restore. Fork before joining the cgroup, so that the processes outside the job stay out of it.
 	 */

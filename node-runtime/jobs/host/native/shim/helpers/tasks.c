@@ -1,4 +1,4 @@
-/* Lists, releases and retakes the file locks of stopped tasks, and takes their TCP sockets out of repair mode. */
+/* Takes the file locks of stopped tasks, and takes their TCP sockets out of repair mode. */
 #define _GNU_SOURCE
 #include "tasks.h"
 
@@ -11,8 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+
+#include "native/homefs-calls.h"
 
 #ifndef SYS_pidfd_getfd
 #define SYS_pidfd_getfd 438
@@ -20,7 +23,10 @@
 
 int dup_task_fd(pid_t pid, int fd)
 {
+	/* O_EXCL is PIDFD_THREAD of Linux 6.9. */
 	int task = (int)syscall(SYS_pidfd_open, pid, 0);
+	if (task < 0)
+		task = (int)syscall(SYS_pidfd_open, pid, O_EXCL);
 	int own = task < 0 ? -1 : (int)syscall(SYS_pidfd_getfd, task, fd, 0);
 	int error = errno;
 	close(task);
@@ -28,20 +34,13 @@ int dup_task_fd(pid_t pid, int fd)
 	return own;
 }
 
-/* Parses a line such as `lock: 1: FLOCK  ADVISORY  WRITE 359 00:13:11691 0 EOF`. */
-int lock_parse(const char *line, struct lock *lock)
+int directory_lock(int fd, pid_t task, int operation)
 {
-	static const char *const kinds[][2] = { { "FLOCK", "flock" }, { "POSIX", "fcntl" }, { "OFDLCK", "ofd" }, { "LEASE", "lease" } };
-	char kind[8], mode[8], end[24];
-	if (sscanf(line, "lock: %*d: %7s %*s %7s %*d %63s %lld %23s", kind, mode, lock->file, &lock->start, end) != 5)
+	struct homefs_directory_lock lock = { (uint32_t)task, (uint32_t)(operation & ~LOCK_NB) };
+	if (ioctl(fd, (int)HOMEFS_LOCK_DIRECTORY, &lock) == 0)
 		return 0;
-	*lock->kind = 0;
-	for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
-		if (strcmp(kind, kinds[i][0]) == 0)
-			strcpy(lock->kind, kinds[i][1]);
-	strcpy(lock->mode, strcmp(mode, "WRITE") == 0 ? "write" : "read");
-	lock->end = strcmp(end, "EOF") == 0 ? -1 : atoll(end);
-	return *lock->kind != 0 && strspn(lock->file, "0123456789abcdef:") == strlen(lock->file);
+	/* A job's own FUSE mount is closed to root, and O_PATH allows no call at all. */
+	return errno == EACCES || errno == ENOSYS || errno == EBADF ? ENOTTY : errno;
 }
 
 #define FORMAT "{\"inside\":%d,\"fd\":%d,\"kind\":\"%s\",\"mode\":\"%s\",\"start\":%lld,\"end\":%lld"
@@ -57,18 +56,21 @@ int lock_read(const char *line, int *inside, struct lock *lock)
 	return n >= 6 && lock->fd >= 0;
 }
 
-/* Takes the lock, or releases it if `take` is 0. Returns 0 or -errno. */
-static long change(pid_t pid, const struct lock *lock, int take)
+/* Returns 0 or -errno. */
+static long take(pid_t pid, const struct lock *lock)
 {
 	int write = strcmp(lock->mode, "write") == 0;
 	if (strcmp(lock->kind, "fcntl") == 0)
-		return fcntl_in_task(pid, lock->fd, !take ? F_UNLCK : write ? F_WRLCK : F_RDLCK, lock->start, lock->end);
+		return fcntl_in_task(pid, lock->fd, write ? F_WRLCK : F_RDLCK, lock->start, lock->end);
 	int fd = dup_task_fd(pid, lock->fd);
 	long result = fd < 0 ? -errno : 0;
 	if (strcmp(lock->kind, "flock") == 0) {
-		result = fd < 0 || flock(fd, !take ? LOCK_UN : (write ? LOCK_EX : LOCK_SH) | LOCK_NB) == 0 ? result : -errno;
+		int operation = (write ? LOCK_EX : LOCK_SH) | LOCK_NB;
+		result = fd < 0 ? result : -directory_lock(fd, pid, operation);
+		if (result == -ENOTTY)
+			result = flock(fd, operation) < 0 ? -errno : 0;
 	} else if (strcmp(lock->kind, "ofd") == 0) {
-		struct flock range = { .l_type = (short)(!take ? F_UNLCK : write ? F_WRLCK : F_RDLCK), .l_whence = SEEK_SET, .l_start = lock->start };
+		struct flock range = { .l_type = (short)(write ? F_WRLCK : F_RDLCK), .l_whence = SEEK_SET, .l_start = lock->start };
 		range.l_len = lock->end < 0 ? 0 : lock->end - lock->start + 1;
 		result = fd < 0 || fcntl(fd, F_OFD_SETLK, &range) == 0 ? result : -errno;
 	} else {
@@ -89,22 +91,6 @@ int lock_print(int inside, const struct lock *lock, long result)
 	return result != 0;
 }
 
-/* Prints, and optionally releases, each lock of one descriptor. */
-static int at_descriptor(const char *pid, const char *fd, int inside, int unlock)
-{
-	char path[64], line[256];
-	int failed = 0;
-	struct lock lock = { .fd = atoi(fd) };
-	snprintf(path, sizeof path, "/proc/%.20s/fdinfo/%.20s", pid, fd);
-	FILE *info = fopen(path, "re");
-	while (info != NULL && fgets(line, sizeof line, info) != NULL)
-		if (lock_parse(line, &lock))
-			failed |= lock_print(inside, &lock, unlock ? change(atoi(pid), &lock, 0) : 0);
-	if (info != NULL)
-		fclose(info);
-	return failed;
-}
-
 int each_descriptor(const char *pid, int (*visit)(const char *pid, const char *fd, int inside, int flag), int flag)
 {
 	char path[64];
@@ -120,14 +106,6 @@ int each_descriptor(const char *pid, int (*visit)(const char *pid, const char *f
 	return failed;
 }
 
-int locks_list(char **pids, int unlock)
-{
-	int failed = 0;
-	for (; *pids != NULL; pids++)
-		failed |= each_descriptor(*pids, at_descriptor, unlock);
-	return failed;
-}
-
 int locks_take(char **pids, long (*before)(pid_t pid, const struct lock *lock))
 {
 	char line[512];
@@ -139,9 +117,9 @@ int locks_take(char **pids, long (*before)(pid_t pid, const struct lock *lock))
 			return 1;
 		while (*pid != NULL && pid_inside(*pid) != inside)
 			pid++;
-		long result = *pid == NULL ? -ESRCH : before == NULL ? 0 : before(atoi(*pid), &lock);
+		long result = *pid == NULL ? -ESRCH : before(atoi(*pid), &lock);
 		if (result == 0 && lock.mapping == 0)
-			result = change(atoi(*pid), &lock, 1);
+			result = take(atoi(*pid), &lock);
 		if (result != 0)
 			failed |= lock_print(inside, &lock, result);
 	}

@@ -65,7 +65,7 @@ static void listen_on(const unsigned *ports, size_t count)
 
 void listeners_open(void)
 {
-	for (int fd = FD_SERVICE; fd < FD_FREE; fd++) {
+	for (int fd = FD_SERVICE; fd < FD_PARENT; fd++) {
 		struct sockaddr_in at = { 0 };
 		if (getsockname(fd, (struct sockaddr *)&at, &(socklen_t){ sizeof at }) < 0)
 			break;

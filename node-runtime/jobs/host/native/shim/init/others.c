@@ -3,6 +3,7 @@
 #include "others.h"
 
 #include <dirent.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -59,6 +60,26 @@ static int waits_for_keys(pid_t pid, int group)
 	char tasks[32];
 	snprintf(tasks, sizeof tasks, "/proc/%d/task", (int)pid);
 	return getpgid(pid) == group && any_task(tasks, reads_terminal, pid);
+}
+
+static int kill_if_child(pid_t pid, int own)
+{
+	char path[32], line[64];
+	int parent = 0;
+	snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
+	FILE *status = fopen(path, "re");
+	while (status != NULL && fgets(line, sizeof line, status) != NULL && sscanf(line, "PPid: %d", &parent) != 1)
+		;
+	if (status != NULL)
+		fclose(status);
+	if (parent == own)
+		kill(pid, SIGKILL);
+	return 0;
+}
+
+void others_kill_children(void)
+{
+	any_task("/proc", kill_if_child, getpid());
 }
 
 int others_read(int terminal)

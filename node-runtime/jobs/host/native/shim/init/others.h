@@ -5,4 +5,7 @@
 /* Whether a task in this terminal's foreground process group is waiting for input. */
 int others_read(int terminal);
 
+/* The caller inherits their children. Unlike kill(-1), this spares the processes that are not the job's own. */
+void others_kill_children(void);
+
 #endif

@@ -12,16 +12,20 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "../directory-locks.h"
 #include "../failure.h"
 #include "borrow.h"
 #include "launch.h"
 #include "native/io.h"
+#include "native/lock-filter.h"
 #include "sandbox.h"
 
 /* Moving a process into a cgroup would wait for an RCU grace period, so pid 1 is created inside it. */
 static pid_t fork_sandbox(const struct spec *spec)
 {
-	struct clone_args args = { .flags = CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWUTS, .exit_signal = SIGCHLD };
+	struct clone_args args = { .flags = CLONE_NEWNS | CLONE_NEWUTS, .exit_signal = SIGCHLD };
+	if (!spec->shares_pids)
+		args.flags |= CLONE_NEWPID;
 	if (!spec->shares_ipc)
 		args.flags |= CLONE_NEWIPC;
 	if (spec->cgroup != NULL) {
@@ -45,6 +49,17 @@ static int forward_failure(int report)
 	return length == 0;
 }
 
+/* All later jobs of the lane inherit the filter. */
+static int install_lock_filter(void)
+{
+	static int is_installed;
+	if (is_installed)
+		return 0;
+	int supervisor = directory_locks_start();
+	is_installed = supervisor >= 0 && lock_filter_install(supervisor) == 0;
+	return is_installed ? close(supervisor) : -1;
+}
+
 /* Returns whether the runner can go on. */
 static int run_job(struct spec *spec)
 {
@@ -52,6 +67,8 @@ static int run_job(struct spec *spec)
 	errno = EINVAL;
 	if (spec->root == NULL)
 		fail("specification");
+	if (spec->has_lock_filter && install_lock_filter() < 0)
+		fail("locks of directories");
 	if (borrow_descriptors(spec) < 0)
 		fail("descriptors of the caller");
 	pid_t first = pipe2(ends, O_CLOEXEC) < 0 ? -1 : fork_sandbox(spec);
@@ -60,6 +77,7 @@ static int run_job(struct spec *spec)
 	if (first == 0) {
 		report_to = ends[1];
 		signal(SIGCHLD, SIG_DFL);
+		prctl(PR_SET_CHILD_SUBREAPER, spec->shares_pids);
 		sandbox_enter(spec);
 		launch_when_asked(spec);
 	}

@@ -132,7 +132,7 @@ static int open_descriptor(struct stdio *stdio, int i, char *kind)
 const char *stdio_open(struct stdio *stdio, const struct spec *spec)
 {
 	static const char *const names[] = { "stdin", "stdout", "stderr" };
-	*stdio = (struct stdio){ { -1, -1, -1 }, -1, -1, -1, -1, -1, { -1, -1, -1 } };
+	*stdio = (struct stdio){ { -1, -1, -1 }, -1, -1, -1, -1, -1, { -1, -1, -1 }, -1, -1, -1 };
 	if (spec->tty != NULL && open_terminal(stdio, spec) < 0)
 		return "terminal";
 	for (int i = 0; i < 3; i++)

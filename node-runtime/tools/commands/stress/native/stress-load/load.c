@@ -23,11 +23,13 @@ static int directory_count;
 
 void fail(const char *format, ...)
 {
+	char line[1024];
 	va_list args;
 	va_start(args, format);
-	vfprintf(stderr, format, args);
+	vsnprintf(line, sizeof line, format, args);
 	va_end(args);
-	fputc('\n', stderr);
+	/* One write, because a child may fail at the same moment. */
+	fprintf(stderr, "%s\n", line);
 	exit(1);
 }
 

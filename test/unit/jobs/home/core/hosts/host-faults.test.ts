@@ -6,7 +6,7 @@ import { MIGRATION_CASES, type MigrationCase, sceneOf } from '../../../../../hel
 import type { HostFault } from '../../../../../helpers/jobs/move-room/host-world.ts';
 import type { MoveRoom } from '../../../../../helpers/jobs/move-room/move-room.ts';
 
-const SOURCE = ['cantmove', 'list', 'link', 'precopy', 'quiet', 'dump', 'send', 'unlock', 'discard'] as const;
+const SOURCE = ['cantmove', 'list', 'link', 'precopy', 'quiet', 'dump', 'send', 'discard'] as const;
 const TARGET = [
   'reserve',
   'prepare',
@@ -15,7 +15,6 @@ const TARGET = [
   'receiveMemory',
   'receive',
   'restore',
-  'prepared',
   'go',
 ] as const;
 /** These steps come after the commit point, so the migration is not undone. */
@@ -51,9 +50,7 @@ for (const what of ['fails', 'hangs', 'is refused'] as const)
   test(`the job survives and nothing is left if any migration step ${what} on a host`, async (t) => {
     for (const migration of MIGRATION_CASES) {
       const { from, to, locks } = migration;
-      const asked = [...SOURCE.map((on) => ({ on, member: from })), ...TARGET.map((on) => ({ on, member: to }))].filter(
-        ({ on }) => locks || (on !== 'unlock' && on !== 'prepared'),
-      );
+      const asked = [...SOURCE.map((on) => ({ on, member: from })), ...TARGET.map((on) => ({ on, member: to }))];
       for (const { on, member } of asked) {
         if (on === 'go' && what === 'is refused') continue;
         const outcome = LATE.has(on) ? 'moved' : 'stayed';

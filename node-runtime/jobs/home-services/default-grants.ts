@@ -1,0 +1,84 @@
+// Gives the jobs of a user without a list their default rules, and tells which files those close.
+import { lstatSync } from 'node:fs';
+import { textOf } from '../../common/base/byte-text.ts';
+import type { Clock } from '../../common/base/clock.ts';
+import { PlumpError } from '../../common/base/errors.ts';
+import type { ChosenMounts } from '../../common/model/job/guest-ops.ts';
+import type { JobUser } from '../../common/model/job/job-spec.ts';
+import type { WantedFile } from '../../system/linux/files/access-check.ts';
+import { mountsAtLastChange, withoutJobMounts } from '../../system/linux/files/mount-table.ts';
+import { accountOf } from '../../system/linux/process/homefs-process.ts';
+import { HOMEFS_PROGRAM } from '../../system/linux/process/native-program.ts';
+import { runCommand } from '../../system/linux/process/run-command.ts';
+import { mountOf, touchedMounts } from '../job/core/home-mounts.ts';
+import type { Confinements } from './confinements.ts';
+import { defaultRules, type JobWishes, mayBeRefused } from './core/default-rules.ts';
+import { readHomeLinks } from './linux/read-home-links.ts';
+
+/** The links are read again after this time, or sooner if the home directory or ~/.config has changed. */
+const LINKS_TTL_MS = 60_000;
+/** The agent does not look at a network mount, so it cannot tell whether that has changed. */
+const REMOTE_TTL_MS = 1000;
+const MAX_KNOWN = 64;
+/** MAX_RULES in jobs/homefs/grant.h. */
+const MAX_RULES = 1024;
+
+export class DefaultGrants {
+  readonly #confinements: Confinements;
+  readonly #clock: Clock;
+  /** The digests of rules, by all that they depend on. */
+  readonly #known = new Map<string, Promise<string>>();
+
+  constructor(confinements: Confinements, clock: Clock) {
+    this.#confinements = confinements;
+    this.#clock = clock;
+  }
+
+  /** Returns the user as her servers get her. @param home the real path of her home directory, as a byte string */
+  async of(user: JobUser, home: string, wishes: JobWishes, chosen: ChosenMounts): Promise<JobUser> {
+    const exceptions = this.#confinements.exceptionsOf(user.uid);
+    const mounts = withoutJobMounts(mountsAtLastChange());
+    const unserved = chosen.unfollowed.flatMap(({ path, except = [] }) => (except.length === 0 ? path : []));
+    const stamps = [home, `${home}/.config`].map((directory) => this.#stampOf(directory, chosen));
+    const key = JSON.stringify([user.uid, home, wishes, exceptions, mounts.map(({ id }) => id), unserved, stamps]);
+    const make = async (): Promise<string> => {
+      const links = await readHomeLinks(user, home, unserved);
+      const rules = defaultRules({ ...wishes, home, exceptions, links, mounts });
+      if (rules.length > MAX_RULES)
+        throw new PlumpError('PLUMP_REFUSED', `your hidden files are links to more than ${MAX_RULES} places`, {
+          hint: 'list your project instead: plumpos confine DIRECTORY',
+        });
+      return this.#confinements.storeDefaults(user.uid, exceptions, textOf(home), rules);
+    };
+    if (this.#known.size >= MAX_KNOWN) this.#known.clear();
+    const digest = this.#known.get(key) ?? make();
+    this.#known.set(key, digest);
+    digest.catch(() => this.#known.delete(key));
+    return { ...user, defaults: await digest };
+  }
+
+  /** Returns the files that the user's default rules keep a host from opening. */
+  async refusedAmong<File extends WantedFile>(user: JobUser, files: readonly File[]): Promise<File[]> {
+    const { rules = [] } = this.#confinements.grantOf(user) ?? {};
+    const doubtful = files.filter(
+      ({ path, modes }) => modes !== '' && path.startsWith('/') && mayBeRefused(rules, path),
+    );
+    if (doubtful.length === 0) return [];
+    const asked = doubtful.map(
+      ({ path, modes }) => `${modes === 'r' ? 'r' : 'w'}:${textOf(path).replace(/ \(deleted\)$/, '')}`,
+    );
+    const args = ['check', accountOf(user), ...this.#confinements.argumentsOf(user), '--', ...asked];
+    const digits = await runCommand(HOMEFS_PROGRAM, args);
+    return doubtful.filter((_, index) => digits[index] === '1');
+  }
+
+  #stampOf(directory: string, { followed, unfollowed }: ChosenMounts): string {
+    const mayHang = touchedMounts(unfollowed, [directory]).length > 0 || mountOf(followed, directory)?.remote === true;
+    const period = Math.floor(this.#clock.now() / (mayHang ? REMOTE_TTL_MS : LINKS_TTL_MS));
+    try {
+      return `${period} ${mayHang ? '' : lstatSync(Buffer.from(directory, 'latin1')).ctimeMs}`;
+    } catch {
+      return `${period}`;
+    }
+  }
+}

@@ -1,0 +1,60 @@
+// Which command of a batch gets an idle job, and when a job ends instead.
+import test from 'ava';
+import { JobReuse } from '#runtime/tools/commands/batch/deputy/job-reuse.ts';
+
+/** A batch with a window of 20 commands in a room of 8 slots. A job that is told to end frees its slot. */
+function fullRoom() {
+  const reuse = new JobReuse();
+  const room = { running: [], queue: [], newJobs: 0, order: [] };
+  const schedule = () => {
+    while (room.running.length < 8 && room.queue.length > 0) run(room.queue.shift());
+  };
+  const run = (command) => {
+    room.running.push(command);
+    room.order.push(command.seq);
+    command.turn.started();
+  };
+  let seq = 0;
+  const submit = async () => {
+    const own = ++seq;
+    const turn = await reuse.nextTurn();
+    const job = turn.takeIdle();
+    if (job !== undefined) return run({ seq: own, turn, job });
+    room.newJobs++;
+    room.queue.push({ seq: own, turn, job: { exit: Promise.resolve(), answer: () => setImmediate(schedule) } });
+    if (own <= 8) schedule();
+    else setImmediate(schedule);
+  };
+  const finishOne = async () => {
+    const { turn, job } = room.running.shift();
+    reuse.offer(job);
+    turn[Symbol.dispose]();
+    void submit();
+    await new Promise((resolve) => setImmediate(resolve));
+  };
+  for (let count = 0; count < 20; count++) void submit();
+  return { reuse, room, finishOne };
+}
+
+test('the queue of a batch of short commands drains, and no command is overtaken for long', async (t) => {
+  const { reuse, room, finishOne } = fullRoom();
+  await new Promise((resolve) => setImmediate(resolve));
+  t.is(room.queue.length, 12);
+  for (let count = 0; count < 3000; count++) await finishOne();
+  t.true(room.queue.length <= 2, `${room.queue.length} commands are queued`);
+  t.true(room.newJobs < 100, `${room.newJobs} jobs`);
+  t.true(room.order.every((seq, position) => position - seq < 200));
+  await reuse.close();
+});
+
+test('tries that cannot start cost the batch its slots only for a while', async (t) => {
+  const { reuse, room, finishOne } = fullRoom();
+  await new Promise((resolve) => setImmediate(resolve));
+  for (let count = 0; count < 3; count++) reuse.turnForNewJob();
+  for (let count = 0; count < 500; count++) await finishOne();
+  t.true(room.running.length < 8);
+  for (const until = performance.now() + 60_000; room.running.length < 8 && performance.now() < until; )
+    await finishOne();
+  t.is(room.running.length, 8);
+  await reuse.close();
+});
