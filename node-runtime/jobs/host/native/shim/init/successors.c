@@ -47,7 +47,10 @@ int successors_open(void)
 {
 	static char text[2 * PATH_MAX];
 	ssize_t length = recv(STDIN_FILENO, text, sizeof text, MSG_DONTWAIT);
-	read_inheritance(&at_start);
+	if (length > 0)
+		read_inheritance(&at_start);
+	/* This releases the first program. */
+	syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0);
 	return length > 0 && spec_parse(&first, text, (size_t)length) == NULL;
 }
 
