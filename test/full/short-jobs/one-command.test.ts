@@ -133,6 +133,24 @@ nativeTest('a next command gets a file system that was mounted or replaced since
   }
 });
 
+nativeTest('a next command gets the new directory of a bind mount that keeps its ID and source', async (t) => {
+  t.teardown(() => lab.on('head', 'umount', '-l', '/srv/bound'));
+  const bind = (text) => `cd /srv; mkdir -p bound; umount bound; rm -rf source; mkdir source; echo ${text} >source/file
+    mount --bind source bound; ip netns add ${text}`;
+  for (const text of ['first', 'second']) {
+    const lines = await linesAfter(() => lab.on('head', 'sh', '-c', bind(text)), 'cat /srv/bound/file 2>&1');
+    t.deepEqual([...new Set(lines)], [text]);
+  }
+});
+
+nativeTest('commands that wait for all earlier ones do not keep those from starting', async (t) => {
+  for (const last of [12, 60]) {
+    const wait = `[ {} -gt ${last} ] || : >early/{}; [ {} -le ${last} ] || until [ $(ls early | wc -l) = ${last} ]; do sleep 0.1; done`;
+    const batch = `seq ${last + 20} | PLUMPOS_CPUJOB=1 timeout 100 plumpos batch '${wait}'`;
+    t.like(await sh.try(`rm -rf early; mkdir early; ${batch}`), { status: 0 });
+  }
+});
+
 nativeTest('a path that the user hides is closed to her next command', async (t) => {
   await sh('echo secret >~/private');
   const lines = await linesAfter(() => sh('plumpos confine --hide ~/private'), '{ cat ~/private || echo closed; }');

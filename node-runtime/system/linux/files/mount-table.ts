@@ -59,29 +59,6 @@ export function withoutJobMounts(mounts: readonly MountEntry[]): MountEntry[] {
   return mounts.filter(({ path }) => !JOB_MOUNT_PREFIXES.some((prefix) => path.startsWith(prefix)));
 }
 
-/** Tells a mount from an earlier one at its path. A file server's copy keeps its flags, so a remount counts too. */
-export function identityOf(mount: MountEntry | undefined): string {
-  return [mount?.id, mount?.device, mount?.options[0], mount?.root].join(' ');
-}
-
-/** What {@link mountTableVersion} has seen last. It has a descriptor of its own, because a poll takes the event. */
-let seen: { readonly watched: number; text?: string; identities?: string; version: number } | undefined;
-
-/**
- * Returns a number that rises with each change of our own mounts. Those that come and go with jobs seldom raise it.
- * The kernel reuses IDs, so a change that leaves the table as it was counts too, as when a bind mount is replaced.
- */
-export function mountTableVersion(): number {
-  seen ??= { watched: openSync('/proc/self/mountinfo', 'r'), version: 0 };
-  const { text: before } = seen;
-  if (!hasChanged(seen.watched) && before !== undefined) return seen.version;
-  // If the read fails, the next call must not take the table for unchanged.
-  delete seen.text;
-  const identities = withoutJobMounts(readMounts()).map(identityOf).join();
-  if (before === undefined || before === own.text || identities !== seen.identities) seen.version++;
-  return Object.assign(seen, { text: own.text, identities }).version;
-}
-
 function hasChanged(mountinfo: number): boolean {
   return libc.poll(new Uint8Array(Int32Array.of(mountinfo, POLLPRI).buffer), 1, 0) !== 0;
 }

@@ -75,9 +75,9 @@ export class JobQueue implements JobHook {
   async enter(entry: Queued, create: (request: StartRequest, granted: string | undefined) => Promise<Job>) {
     const { request } = entry;
     const user = String(request.spec.user.uid);
-    const waitFor = (what: Queued['waitsFor']) => {
+    const waitFor = (what: NonNullable<Queued['waitsFor']>) => {
       entry.waitsFor = what;
-      request.onWait?.();
+      request.onWait?.(what);
     };
     const onQueued = (ahead: number) => (request.onQueued(ahead), waitFor('limit'));
     const earlierTries = awaitEarlierTries(this.#home, request);

@@ -41,7 +41,7 @@ export interface StartRequest {
   readonly retryOf?: number | undefined;
   readonly next?: NextCommand | undefined;
   /** For a job that may run further commands. It changes when a mount is replaced by another one with the same path. */
-  readonly mountTable?: number;
+  readonly mountTable?: string | undefined;
   /** When the deputy first sent the request, perhaps to an earlier agent, on the wall clock. */
   readonly askedAt?: number | undefined;
   /** Aborts if the deputy disconnects. */
@@ -49,7 +49,7 @@ export interface StartRequest {
   /** Called if the `jobs` limit holds the request back, with the number of requests ahead of it. */
   onQueued(ahead: number): void;
   /** Called whenever the request has to wait, for that limit or for a CPU. */
-  onWait?(): void;
+  onWait?(what: 'limit' | 'cpu' | 'fence'): void;
   onWarning?(text: string): void;
   /** Called when the job has its turn. The job is created only once the result has resolved. */
   readonly confirm?: (() => Promise<unknown>) | undefined;

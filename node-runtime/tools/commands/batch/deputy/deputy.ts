@@ -30,6 +30,8 @@ export interface DeputyOptions {
   readonly confirm?: () => Promise<boolean>;
   /** Called when a job with `confirm` has its place in home's queue. It may be called again. */
   readonly onEntered?: () => void;
+  /** Called when the job begins or ceases to wait for a CPU. */
+  readonly onQueued?: (isQueued: boolean) => void;
   readonly onStarted?: () => void;
   readonly onWarning: (text: string) => void;
   /** Takes the job if it could run a next command, just before {@link Deputy.exit} resolves. */
@@ -163,7 +165,7 @@ export class Deputy {
   }
 
   #actOn(line: string): void {
-    const { confirm, onEntered, onStarted, onWarning } = this.#options;
+    const { confirm, onEntered, onQueued, onStarted, onWarning } = this.#options;
     const [name = ''] = line.split(' ', 1);
     const text = line.slice(name.length + 1);
     this.#report += `${line}\n`;
@@ -172,6 +174,7 @@ export class Deputy {
     if (name === 'host') this.#process.host = text;
     if (name === 'warning') onWarning(text);
     if (name === 'entered') onEntered?.();
+    if (name === 'waiting' || name === 'starting') onQueued?.(text === 'cpu' || text === 'limit');
     if (name === 'done') this.#takeOffer(text);
     if (name === 'confirm')
       void confirm?.().then((mayStart) => (mayStart ? this.#process.confirmStart() : this.signal('SIGKILL')));

@@ -6,19 +6,15 @@ import type { DeputyProcess } from './deputy-process.ts';
 export interface Turn extends Disposable {
   /** Returns the job that is to run the command, once. Without one, the try needs a new job. */
   takeIdle(): DeputyProcess | undefined;
+  /** Says whether the try's new job waits in home's queue for a CPU. */
+  setQueued(isQueued: boolean): void;
   started(): void;
 }
 
 /** A job waits this long for a command that the batch has yet to read or print. */
 const IDLE_MS = 50;
-/** A command with a job of its own may be in home's queue. A job ends for it once so many others have overtaken it. */
-const MAX_OVERTAKING = 128;
-
-/** Since when a command has waited for its new job. */
-interface Wait {
-  readonly offers: number;
-  readonly sinceMs: number;
-}
+/** How often a new job finds out whether the room has grown, and a job ends again for a try that is still queued. */
+const AGAIN_MS = 500;
 
 export class JobReuse {
   readonly #idle = new Map<DeputyProcess, NodeJS.Timeout>();
@@ -27,13 +23,13 @@ export class JobReuse {
   readonly #exits = new Set<Promise<unknown>>();
   /** Set while a job has been offered recently. */
   #whileShort: NodeJS.Timeout | undefined;
-  readonly #unstarted = new Set<Wait>();
-  /** The waits for which a job has ended, and when. One that has not started after a while lacks more than a slot. */
-  readonly #yielded = new Map<Wait, number>();
-  /** The turns that have a job, and how many of them the room is known to hold. */
-  #running = 0;
+  /** The turns that wait for a CPU, before and after a job has ended for them. */
+  readonly #queued = new Set<symbol>();
+  readonly #yieldedAt = new Map<symbol, number>();
+  /** The open turns, and how many of them the room is taken to hold. */
+  #turns = 0;
   #capacity = 0;
-  #offers = 0;
+  #probeAtMs = 0;
   #isClosed = false;
 
   /** Resolves in the order of the calls. */
@@ -80,22 +76,26 @@ export class JobReuse {
       this.#waiting.shift()?.(this.#turn(this.#takeOldest()));
   }
 
-  /** While commands are short, new jobs replace those that have ended, and one more finds out whether the room has grown. */
+  /** While commands are short, new jobs replace those that have ended. Now and then, one more probes the room. */
   #allowsNewJob(): boolean {
-    const turns = this.#running + this.#unstarted.size + this.#yielded.size;
-    return this.#whileShort === undefined || turns <= this.#capacity;
+    if (this.#whileShort === undefined || this.#turns < this.#capacity) return true;
+    return this.#turns === this.#capacity && performance.now() >= this.#probeAtMs;
   }
 
+  /** Commands start in order, so each one in home's queue gets a CPU before a later one takes a job. */
   #mustYield(): boolean {
-    const [offers, nowMs] = [++this.#offers, performance.now()];
-    for (const [wait, atMs] of this.#yielded) if (nowMs - atMs >= MAX_SHORT_MS) this.#yielded.delete(wait);
-    const [oldest] = this.#unstarted;
-    if (oldest === undefined) return false;
-    if (offers - oldest.offers < MAX_OVERTAKING && nowMs - oldest.sinceMs < MAX_SHORT_MS) return false;
-    this.#unstarted.delete(oldest);
-    this.#yielded.set(oldest, nowMs);
-    this.#capacity = this.#running;
+    const nowMs = performance.now();
+    const [[queued], [[yielded, atMs] = [undefined, nowMs]]] = [this.#queued, this.#yieldedAt];
+    const due = queued ?? (nowMs - atMs >= AGAIN_MS ? yielded : undefined);
+    if (due === undefined) return false;
+    this.#dequeue(due);
+    this.#yieldedAt.set(due, nowMs);
     return true;
+  }
+
+  #dequeue(turn: symbol): void {
+    this.#queued.delete(turn);
+    this.#yieldedAt.delete(turn);
   }
 
   #takeOldest(): DeputyProcess | undefined {
@@ -108,17 +108,21 @@ export class JobReuse {
   }
 
   #turn(given: DeputyProcess | undefined): Turn {
-    let idle = given;
-    const wait: Wait = { offers: this.#offers, sinceMs: performance.now() };
-    let isRunning = idle !== undefined;
-    if (isRunning) this.#running++;
-    else this.#unstarted.add(wait);
-    const endWait = (): boolean => this.#unstarted.delete(wait) || this.#yielded.delete(wait);
+    const key = Symbol();
+    let [idle, hasStarted] = [given, false];
+    let isProbe = ++this.#turns > this.#capacity && given === undefined;
+    if (isProbe) [this.#capacity, this.#probeAtMs] = [this.#capacity + 1, performance.now() + AGAIN_MS];
+    const setQueued = (isQueued: boolean): void => {
+      this.#dequeue(key);
+      if (!isQueued) return;
+      isProbe = false;
+      this.#queued.add(key);
+      this.#capacity = this.#turns + this.#idle.size - this.#queued.size;
+    };
     const started = (): void => {
-      if (isRunning) return;
-      isRunning = true;
-      endWait();
-      this.#capacity = Math.max(this.#capacity, ++this.#running);
+      hasStarted = true;
+      this.#dequeue(key);
+      if (isProbe) this.#probeAtMs = 0;
       this.#admit();
     };
     const takeIdle = (): DeputyProcess | undefined => {
@@ -127,12 +131,14 @@ export class JobReuse {
       return taken;
     };
     const dispose = (): void => {
-      if (isRunning) this.#running--;
-      else endWait();
+      this.#turns--;
+      this.#dequeue(key);
       // The try was withdrawn.
       if (idle !== undefined) this.offer(idle);
+      // A declined command asks for a new job, and no later one may take its place.
+      else if (given !== undefined && !hasStarted) this.#capacity = Math.max(0, this.#capacity - 1);
       this.#admit();
     };
-    return { takeIdle, started, [Symbol.dispose]: dispose };
+    return { takeIdle, setQueued, started, [Symbol.dispose]: dispose };
   }
 }

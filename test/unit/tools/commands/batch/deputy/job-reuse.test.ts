@@ -22,11 +22,11 @@ function fullRoom() {
     if (job !== undefined) return run({ seq: own, turn, job });
     room.newJobs++;
     room.queue.push({ seq: own, turn, job: { exit: Promise.resolve(), answer: () => setImmediate(schedule) } });
-    if (own <= 8) schedule();
-    else setImmediate(schedule);
+    schedule();
+    if (room.queue.length > 0) turn.setQueued(true);
   };
-  const finishOne = async () => {
-    const { turn, job } = room.running.shift();
+  const finishOne = async (at = 0) => {
+    const [{ turn, job }] = room.running.splice(at, 1);
     reuse.offer(job);
     turn[Symbol.dispose]();
     void submit();
@@ -36,22 +36,33 @@ function fullRoom() {
   return { reuse, room, finishOne };
 }
 
-test('the queue of a batch of short commands drains, and no command is overtaken for long', async (t) => {
+test('the queue of a batch of short commands drains, and the commands start in order', async (t) => {
   const { reuse, room, finishOne } = fullRoom();
   await new Promise((resolve) => setImmediate(resolve));
   t.is(room.queue.length, 12);
   for (let count = 0; count < 3000; count++) await finishOne();
   t.true(room.queue.length <= 2, `${room.queue.length} commands are queued`);
   t.true(room.newJobs < 100, `${room.newJobs} jobs`);
-  t.true(room.order.every((seq, position) => position - seq < 200));
+  t.true(room.order.every((seq, position) => Math.abs(position + 1 - seq) <= 1));
   await reuse.close();
+});
+
+test('commands that wait for all earlier ones never take every slot', async (t) => {
+  for (let last = 9; last < 40; last++) {
+    const { reuse, room, finishOne } = fullRoom();
+    await new Promise((resolve) => setImmediate(resolve));
+    const early = () => room.running.findIndex(({ seq }) => seq <= last);
+    while (early() >= 0) await finishOne(early());
+    t.is(room.order.filter((seq) => seq <= last).length, last);
+    await reuse.close();
+  }
 });
 
 test('tries that cannot start cost the batch its slots only for a while', async (t) => {
   const { reuse, room, finishOne } = fullRoom();
   await new Promise((resolve) => setImmediate(resolve));
-  for (let count = 0; count < 3; count++) reuse.turnForNewJob();
-  for (let count = 0; count < 500; count++) await finishOne();
+  for (let count = 0; count < 3; count++) reuse.turnForNewJob().setQueued(true);
+  for (let count = 0; count < 15; count++) await finishOne();
   t.true(room.running.length < 8);
   for (const until = performance.now() + 60_000; room.running.length < 8 && performance.now() < until; )
     await finishOne();

@@ -1,0 +1,44 @@
+// Tells a mount from an earlier one at its path, although the kernel reuses mount IDs.
+import { statSync } from 'node:fs';
+import type { HomeMount } from '../../../common/model/job/job-spec.ts';
+import { type MountEntry, mountsAtLastChange, withoutJobMounts } from '../../../system/linux/files/mount-table.ts';
+import { chooseMounts } from '../core/home-mounts.ts';
+
+/** For each table, the mount points that cannot hang. */
+const localPaths = new WeakMap<readonly MountEntry[], ReadonlySet<string>>();
+
+/** A file server's copy of a mount keeps its flags, so a remount counts too. */
+export function identityOf(mount: MountEntry | undefined): string {
+  const inode = mount !== undefined && isBound(mount) && isLocal(mount) ? [inodeAt(mount.path)] : [];
+  return [mount?.id, mount?.device, mount?.options[0], mount?.root, ...inode].join(' ');
+}
+
+/** Covers all but the mounts that come and go with jobs. Undefined if one of `used` could be replaced unnoticed. */
+export function identityOfTable(used: readonly HomeMount[]): string | undefined {
+  const table = withoutJobMounts(mountsAtLastChange());
+  const isUnsure = ({ path, remote }: HomeMount) => remote && table.some((each) => each.path === path && isBound(each));
+  return used.some(isUnsure) ? undefined : table.map(identityOf).join();
+}
+
+/** The table names the source of a bind mount only by its path, which another directory can take. */
+function isBound({ root }: MountEntry): boolean {
+  return root !== '/';
+}
+
+function isLocal({ path }: MountEntry): boolean {
+  const table = mountsAtLastChange();
+  const paths =
+    localPaths.get(table) ?? new Set(chooseMounts(withoutJobMounts(table)).followed.map((each) => each.path));
+  localPaths.set(table, paths);
+  return paths.has(path);
+}
+
+/** File systems reuse inode numbers too. */
+function inodeAt(path: string): string {
+  try {
+    const { ino, birthtimeNs } = statSync(Buffer.from(path, 'latin1'), { bigint: true });
+    return `${ino} ${birthtimeNs}`;
+  } catch {
+    return '';
+  }
+}
