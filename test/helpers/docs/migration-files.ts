@@ -39,13 +39,6 @@ export const FILES: readonly MigrationRow[] = [
     test: 'a job migrates with its open files, mappings, directory and selected member in /mfs',
   },
   {
-    what: 'a file in /mfs',
-    obstacle: 'mfs-deleted',
-    how: '',
-    openMosix: '',
-    test: 'a deleted, replaced, locked or watched file in /mfs keeps a job on its host',
-  },
-  {
     what: 'a file in /mfs that the job has locked, until it closes the file',
     obstacle: 'mfs-lock',
     how: '',
@@ -66,13 +59,6 @@ export const FILES: readonly MigrationRow[] = [
     test: KINDS,
   },
   {
-    what: 'a lock that only a mapping holds, on shared memory',
-    obstacle: 'mapped-lock',
-    how: '',
-    openMosix: '',
-    test: 'a job stays where it is if a mapping holds a lock on its shared memory',
-  },
-  {
     what: 'a SQLite database in WAL mode',
     obstacle: 'wal-database',
     how: '',
@@ -85,28 +71,7 @@ export const FILES: readonly MigrationRow[] = [
     openMosix: '',
     test: 'open files of removed directories migrate, and leave no file behind',
   },
-  {
-    what: 'a deleted open file above 128 MB',
-    obstacle: 'deleted-large',
-    how: '',
-    openMosix: '',
-    test: `${REASON_TEST} a large deleted file`,
-  },
-  {
-    what: 'an open file whose name was deleted but which has another name',
-    obstacle: 'deleted-link',
-    how: '',
-    openMosix: '',
-    test: `${REASON_TEST} a deleted file that has another link`,
-  },
   { what: 'inotify', how: '', openMosix: '', test: KINDS },
-  {
-    what: 'a deleted working directory',
-    obstacle: 'deleted-directory',
-    how: '',
-    openMosix: '',
-    test: `${REASON_TEST} a deleted directory`,
-  },
   {
     what: 'a file or directory that the user cannot reopen (changed mode, execute-only program)',
     obstacle: 'denied-file',
@@ -131,7 +96,7 @@ export const FILES: readonly MigrationRow[] = [
   {
     what: 'a device: sound, graphics, /dev/fuse, /dev/kvm',
     obstacle: 'device',
-    how: 'null, zero, full, random, urandom, tty and ptmx move',
+    how: 'only null, zero, full, random, urandom, tty and ptmx move',
     openMosix: 'special files are not in oMFS',
     test: `${REASON_TEST} a device`,
   },

@@ -8,7 +8,6 @@ export interface MigrationChapter {
   readonly rows: readonly MigrationRow[];
 }
 
-const NAMED = 'each obstacle to migration is reported with the name and PID of its task';
 const LACKS = 'each placement blocker names the member and what it lacks';
 
 const TRIP = 'awk, perl, python3, Node.js, threads and a process tree migrate from home to n1, n2 and back';
@@ -97,20 +96,12 @@ const MEMORY: readonly MigrationRow[] = [
     test: KINDS,
   },
   {
-    what: 'a POSIX message queue',
-    obstacle: 'message-queue',
-    how: '',
-    openMosix: '',
-    test: `${REASON_TEST} a POSIX message queue`,
-  },
-  {
     what: 'huge pages (MAP_HUGETLB)',
     obstacle: 'huge-pages',
     how: 'members do not reserve any',
     openMosix: '',
     test: `${REASON_TEST} huge pages`,
   },
-  { what: 'memfd_secret', obstacle: 'secret-memory', how: '', openMosix: '', test: NAMED },
   { what: 'userfaultfd', obstacle: 'kernel-object', how: '', openMosix: '', test: `${REASON_TEST} a userfaultfd` },
 ];
 
@@ -120,13 +111,6 @@ const OTHERS: readonly MigrationRow[] = [
     how: 'no data is lost or repeated',
     openMosix: 'yes',
     test: KINDS,
-  },
-  {
-    what: 'an unnamed pipe that is open in both directions',
-    obstacle: 'two-way-pipe',
-    how: '',
-    openMosix: '',
-    test: `${REASON_TEST} a two-way pipe`,
   },
   {
     what: 'stdin, stdout, stderr: pipes and files at home',
@@ -206,16 +190,9 @@ const OTHERS: readonly MigrationRow[] = [
     test: `${REASON_TEST} a pidfd under an old CRIU`,
   },
   {
-    what: 'an unusual pidfd',
-    obstacle: 'foreign-pidfd',
-    how: '',
-    openMosix: '',
-    test: `${REASON_TEST} a pidfd of an outside process`,
-  },
-  {
     what: 'performance counters, BPF, virtual machines',
     obstacle: 'kernel-object',
-    how: '`perf_event`, `bpf-map`, `kvm-vm`',
+    how: 'the reason is `perf_event`, `bpf-map` or `kvm-vm`',
     openMosix: 'VMware: no',
     test: `${REASON_TEST} a performance counter`,
   },
@@ -237,7 +214,7 @@ const MEMBERS: readonly MigrationRow[] = [
   {
     what: 'to a CPU without LZCNT or TZCNT, if the program may use them',
     obstacle: 'cpu-code',
-    how: '`FILE contains LZCNT, and the CPU of n2 lacks abm`',
+    how: '',
     openMosix: '',
     test: 'LZCNT keeps a job from a CPU without it, and gives the right result if it is loaded there',
   },
@@ -256,16 +233,9 @@ const MEMBERS: readonly MigrationRow[] = [
     test: 'a dump is refused in advance if the source lacks memory for the images',
   },
   {
-    what: 'to a member that takes no guests',
-    obstacle: 'closed',
-    how: '`n2 takes no guests`',
-    openMosix: '',
-    test: LACKS,
-  },
-  {
     what: 'to or from a member whose CRIU is missing or does not work on its kernel',
     obstacle: 'no-criu',
-    how: '`n2 has CRIU 4.1.1, which does not work there`; each member [tests its CRIU](image.md#criu-and-the-kernel)',
+    how: 'each member [tests its CRIU](image.md#criu-and-the-kernel)',
     openMosix: 'the same kernel version on every machine',
     test: 'a failure is reported once with its cause, is not stored, and ends when a later test passes',
   },
