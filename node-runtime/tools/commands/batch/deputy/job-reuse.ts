@@ -16,6 +16,11 @@ const IDLE_MS = 50;
 /** How often a new job finds out whether the room has grown, and a job ends again for a try that is still queued. */
 const AGAIN_MS = 500;
 
+interface TurnState {
+  /** It has a new job, and home has not said yet whether that must wait. */
+  isAsking: boolean;
+}
+
 export class JobReuse {
   readonly #idle = new Map<DeputyProcess, NodeJS.Timeout>();
   readonly #waiting: ((turn: Turn) => void)[] = [];
@@ -23,13 +28,14 @@ export class JobReuse {
   readonly #exits = new Set<Promise<unknown>>();
   /** Set while a job has been offered recently. */
   #whileShort: NodeJS.Timeout | undefined;
-  /** The turns that wait for a CPU, before and after a job has ended for them. */
-  readonly #queued = new Set<symbol>();
-  readonly #yieldedAt = new Map<symbol, number>();
-  /** The open turns, and how many of them the room is taken to hold. */
-  #turns = 0;
+  /** The open turns, oldest first, and how many of them the room is taken to hold. */
+  readonly #turns = new Set<TurnState>();
   #capacity = 0;
-  #probeAtMs = 0;
+  /** The turns that wait for a CPU, before and after a job has ended for them. */
+  readonly #queued = new Set<TurnState>();
+  readonly #yieldedAt = new Map<TurnState, number>();
+  /** Set while no new job may probe the room. */
+  #probePause: NodeJS.Timeout | undefined;
   #isClosed = false;
 
   /** Resolves in the order of the calls. */
@@ -45,15 +51,17 @@ export class JobReuse {
     return this.#turn(undefined);
   }
 
+  /** The job is given to a command once the turn of its last one has been disposed. */
   offer(idle: DeputyProcess): void {
     if (!this.#exits.has(idle.exit)) void idle.exit.then(() => this.#exits.delete(idle.exit));
     this.#exits.add(idle.exit);
     if (this.#isClosed) return idle.answer();
     this.#whileShort = this.#whileShort?.refresh() ?? setTimeout(() => this.#endShortPhase(), MAX_SHORT_MS);
-    if (this.#mustYield()) return idle.answer();
-    const next = this.#waiting.shift();
-    if (next !== undefined) return next(this.#turn(idle));
-    const letEnd = () => this.#idle.delete(idle) && idle.answer();
+    const letEnd = (): void => {
+      this.#idle.delete(idle);
+      idle.answer();
+      this.#admit();
+    };
     this.#idle.set(idle, setTimeout(letEnd, IDLE_MS));
   }
 
@@ -72,14 +80,26 @@ export class JobReuse {
   }
 
   #admit(): void {
-    while (this.#waiting.length > 0 && (this.#idle.size > 0 || this.#allowsNewJob()))
-      this.#waiting.shift()?.(this.#turn(this.#takeOldest()));
+    while (this.#idle.size > 0 && this.#mustYield()) this.#takeOldest()?.answer();
+    while (this.#waiting.length > 0) {
+      // If no earlier command is left to offer a job, one is kept until it is clear that this turn does not need its CPU.
+      const [oldest] = this.#turns;
+      const hasIdle = this.#idle.size > (oldest?.isAsking === true ? 1 : 0);
+      if (!hasIdle && !this.#allowsNewJob()) return;
+      this.#waiting.shift()?.(this.#turn(hasIdle ? this.#takeOldest() : undefined));
+    }
   }
 
   /** While commands are short, new jobs replace those that have ended. Now and then, one more probes the room. */
   #allowsNewJob(): boolean {
-    if (this.#whileShort === undefined || this.#turns < this.#capacity) return true;
-    return this.#turns === this.#capacity && performance.now() >= this.#probeAtMs;
+    const room = this.#capacity - this.#turns.size - this.#idle.size;
+    return this.#whileShort === undefined || room > 0 || (room === 0 && this.#probePause === undefined);
+  }
+
+  #pauseProbes(isPaused: boolean): void {
+    clearTimeout(this.#probePause);
+    this.#probePause = isPaused ? setTimeout(() => this.#pauseProbes(false), AGAIN_MS).unref() : undefined;
+    if (!isPaused) this.#admit();
   }
 
   /** Commands start in order, so each one in home's queue gets a CPU before a later one takes a job. */
@@ -93,7 +113,7 @@ export class JobReuse {
     return true;
   }
 
-  #dequeue(turn: symbol): void {
+  #dequeue(turn: TurnState): void {
     this.#queued.delete(turn);
     this.#yieldedAt.delete(turn);
   }
@@ -108,22 +128,27 @@ export class JobReuse {
   }
 
   #turn(given: DeputyProcess | undefined): Turn {
-    const key = Symbol();
+    const turn = { isAsking: given === undefined };
     let [idle, hasStarted] = [given, false];
-    let isProbe = ++this.#turns > this.#capacity && given === undefined;
-    if (isProbe) [this.#capacity, this.#probeAtMs] = [this.#capacity + 1, performance.now() + AGAIN_MS];
+    let isProbe = this.#turns.add(turn).size + this.#idle.size > this.#capacity && given === undefined;
+    if (isProbe) {
+      this.#capacity++;
+      this.#pauseProbes(true);
+    }
     const setQueued = (isQueued: boolean): void => {
-      this.#dequeue(key);
-      if (!isQueued) return;
-      isProbe = false;
-      this.#queued.add(key);
-      this.#capacity = this.#turns + this.#idle.size - this.#queued.size;
+      turn.isAsking = false;
+      this.#dequeue(turn);
+      if (isQueued) {
+        isProbe = false;
+        this.#queued.add(turn);
+        this.#capacity = this.#turns.size + this.#idle.size - this.#queued.size;
+      }
+      this.#admit();
     };
     const started = (): void => {
       hasStarted = true;
-      this.#dequeue(key);
-      if (isProbe) this.#probeAtMs = 0;
-      this.#admit();
+      setQueued(false);
+      if (isProbe) this.#pauseProbes(false);
     };
     const takeIdle = (): DeputyProcess | undefined => {
       const taken = idle;
@@ -131,8 +156,8 @@ export class JobReuse {
       return taken;
     };
     const dispose = (): void => {
-      this.#turns--;
-      this.#dequeue(key);
+      this.#turns.delete(turn);
+      this.#dequeue(turn);
       // The try was withdrawn.
       if (idle !== undefined) this.offer(idle);
       // A declined command asks for a new job, and no later one may take its place.

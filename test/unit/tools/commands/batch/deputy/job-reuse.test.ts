@@ -3,11 +3,16 @@ import test from 'ava';
 import { JobReuse } from '#runtime/tools/commands/batch/deputy/job-reuse.ts';
 
 /** A batch with a window of 20 commands in a room of 8 slots. A job that is told to end frees its slot. */
-function fullRoom() {
+function fullRoom({ isReportLate = false } = {}) {
   const reuse = new JobReuse();
-  const room = { running: [], queue: [], newJobs: 0, order: [] };
+  const room = { running: [], queue: [], newJobs: 0, order: [], reports: [] };
+  let freeSlots = 8;
   const schedule = () => {
-    while (room.running.length < 8 && room.queue.length > 0) run(room.queue.shift());
+    for (; freeSlots > 0 && room.queue.length > 0; freeSlots--) run(room.queue.shift());
+  };
+  const end = () => {
+    freeSlots++;
+    setImmediate(schedule);
   };
   const run = (command) => {
     room.running.push(command);
@@ -21,9 +26,11 @@ function fullRoom() {
     const job = turn.takeIdle();
     if (job !== undefined) return run({ seq: own, turn, job });
     room.newJobs++;
-    room.queue.push({ seq: own, turn, job: { exit: Promise.resolve(), answer: () => setImmediate(schedule) } });
+    room.queue.push({ seq: own, turn, job: { exit: Promise.resolve(), answer: end } });
     schedule();
-    if (room.queue.length > 0) turn.setQueued(true);
+    const report = () => room.queue.some((command) => command.turn === turn) && turn.setQueued(true);
+    if (isReportLate) room.reports.push(report);
+    else report();
   };
   const finishOne = async (at = 0) => {
     const [{ turn, job }] = room.running.splice(at, 1);
@@ -47,12 +54,16 @@ test('the queue of a batch of short commands drains, and the commands start in o
   await reuse.close();
 });
 
-test('commands that wait for all earlier ones never take every slot', async (t) => {
-  for (let last = 9; last < 40; last++) {
-    const { reuse, room, finishOne } = fullRoom();
+test('commands that wait for all earlier ones never take every slot, although home reports a wait late', async (t) => {
+  for (let last = 9; last < 60; last++) {
+    const { reuse, room, finishOne } = fullRoom({ isReportLate: true });
     await new Promise((resolve) => setImmediate(resolve));
     const early = () => room.running.findIndex(({ seq }) => seq <= last);
-    while (early() >= 0) await finishOne(early());
+    while (early() >= 0) {
+      while (early() >= 0) await finishOne(early());
+      for (const report of room.reports.splice(0)) report();
+      await new Promise((resolve) => setImmediate(resolve));
+    }
     t.is(room.order.filter((seq) => seq <= last).length, last);
     await reuse.close();
   }
