@@ -148,6 +148,24 @@ test.serial("GNOME's shares fail a job only while there are any, and can be list
   await sh(`plumpos mounts --remove ${SHARES} 2>&1; fusermount3 -uz ${SHARES}`);
 });
 
+test.serial('a new job gets the directory that has replaced the source of a bind mount of FUSE', async (t) => {
+  await asRoot('cd /srv; mkdir -p inputs fuse bound; bindfs inputs fuse');
+  t.teardown(() => asRoot('umount -l /srv/bound /srv/fuse'));
+  const bind = (text) =>
+    asRoot(`cd /srv; if [ -d fuse/source ]; then umount bound; mv fuse/source fuse/before-${text}; fi
+      mkdir fuse/source; echo ${text} >fuse/source/file; mount --bind fuse/source bound`);
+  await bind('first');
+  // This job keeps the file server and its volumes alive.
+  const pid = await sh(
+    'plumpos mounts --add /srv/bound >/dev/null 2>&1; plumpos run --detach --on n1 sleep 600 2>/dev/null',
+  );
+  t.teardown(() => sh(`plumpos kill ${pid}; plumpos mounts --remove /srv/bound 2>&1`));
+  for (const text of ['second', 'third']) {
+    await bind(text);
+    t.is(await sh('plumpos run --on n1 cat /srv/bound/file'), text);
+  }
+});
+
 test.serial('a mount that hangs fails the job that looks into it, and stalls no other', async (t) => {
   const frozen = '/home/alice/mounts/frozen';
   const pid =

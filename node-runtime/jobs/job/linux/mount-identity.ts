@@ -2,13 +2,20 @@
 import { statSync } from 'node:fs';
 import type { HomeMount } from '../../../common/model/job/job-spec.ts';
 import { type MountEntry, mountsAtLastChange, withoutJobMounts } from '../../../system/linux/files/mount-table.ts';
+import { uniqueMountId } from '../../../system/linux/files/unique-mount-id.ts';
 import { chooseMounts } from '../core/home-mounts.ts';
 
 /** For each table, the mount points that cannot hang. */
 const localPaths = new WeakMap<readonly MountEntry[], ReadonlySet<string>>();
 
-/** A file server's copy of a mount keeps its flags, so a remount counts too. */
+/** Before Linux 6.8, it misses the replacement of a network file system's bind mount by one with the same source path. */
 export function identityOf(mount: MountEntry | undefined): string {
+  const isUnsure = mount !== undefined && isBound(mount) && !isLocal(mount);
+  return isUnsure ? `${localIdentityOf(mount)} ${uniqueMountId(mount.id)}` : localIdentityOf(mount);
+}
+
+/** A file server's copy of a mount keeps its flags, so a remount counts too. */
+function localIdentityOf(mount: MountEntry | undefined): string {
   const inode = mount !== undefined && isBound(mount) && isLocal(mount) ? [inodeAt(mount.path)] : [];
   return [mount?.id, mount?.device, mount?.options[0], mount?.root, ...inode].join(' ');
 }
@@ -17,7 +24,7 @@ export function identityOf(mount: MountEntry | undefined): string {
 export function identityOfTable(used: readonly HomeMount[]): string | undefined {
   const table = withoutJobMounts(mountsAtLastChange());
   const isUnsure = ({ path, remote }: HomeMount) => remote && table.some((each) => each.path === path && isBound(each));
-  return used.some(isUnsure) ? undefined : table.map(identityOf).join();
+  return used.some(isUnsure) ? undefined : table.map(localIdentityOf).join();
 }
 
 /** The table names the source of a bind mount only by its path, which another directory can take. */
