@@ -30,7 +30,7 @@ async function sweep(inputs, command, options = '') {
 const hasReused = ({ jobs }) => new Set(jobs).size < jobs.length;
 const python = (code) => `python3 -S -c '${code}'`;
 const queue = (flags) =>
-  python(`import ctypes; ctypes.CDLL(None).mq_open(b"/left", ${flags}, 0o600, None) < 0 or ${flags} or print("left")`);
+  python(`import ctypes; ctypes.CDLL(None).mq_open(b"/left", ${flags}, 6 << 6, None) < 0 or ${flags} or print("left")`);
 
 nativeTest('a next command starts as the first one does, with a PID of its own', async (t) => {
   const facts = `echo $PPID $(($(cut -d " " -f 5 /proc/$$/stat) == $$)) $(umask) $(ulimit -n) $(nice) $PWD $(ls /proc/self/fd) \\
@@ -43,18 +43,22 @@ nativeTest('a next command starts as the first one does, with a PID of its own',
   t.is(new Set(result.lines.filter((line) => line.startsWith('pid'))).size, 8);
 });
 
+/** No number here may be the PID of one of alice's processes. Its stand-in would end each job. */
 const LEFTOVERS = {
   'a file in /dev/shm': ['touch /dev/shm/left', 'ls /dev/shm | grep left'],
   'a file in the runtime directory': ['touch $XDG_RUNTIME_DIR/left', 'ls $XDG_RUNTIME_DIR'],
   'a removed runtime directory': ['rmdir $XDG_RUNTIME_DIR; touch /dev/shm/a', 'ls $XDG_RUNTIME_DIR 2>&1'],
-  'a closed scratch directory': ['chmod 500 $TMPDIR', '[ -w $TMPDIR ] || echo closed'],
+  'a closed scratch directory': ['chmod u-w $TMPDIR', '[ -w $TMPDIR ] || echo closed'],
   'a scratch file': ['touch $TMPDIR/left', 'ls $TMPDIR'],
   'a System V semaphore': ['ipcmk -S 1 >/dev/null', 'tail -n +2 /proc/sysvipc/sem'],
   'a POSIX message queue': [queue(66), queue(0)],
-  'a packet': ['echo >/dev/udp/127.0.0.1/9', `awk '/lo:/ && $3 > 0' /proc/net/dev`],
-  'a closed stdout': ['chmod 400 /dev/stdout', '[ -w /dev/stdout ] || echo closed'],
+  'a packet': ["bash -c 'echo >/dev/udp/127.0.0.1/9'", `awk '/lo:/ && $3 > 0' /proc/net/dev`],
+  'a closed stdout': ['chmod u-w /dev/stdout', '[ -w /dev/stdout ] || echo closed'],
   "a change to its parent's nice value": ['renice -n 19 -p $PPID >/dev/null', '[ $(nice) != 19 ] || echo nice'],
-  "a change to its parent's OOM score": ['echo 900 >/proc/$PPID/oom_score_adj', 'grep 900 /proc/self/oom_score_adj'],
+  "a change to its parent's OOM score": [
+    'echo $((31 * 31)) >/proc/$PPID/oom_score_adj',
+    'grep $((31 * 31)) /proc/self/oom_score_adj',
+  ],
   'a background process': ['sleep 2 >/dev/null 2>&1 &', 'grep -s sleep /proc/[0-9]*/comm'],
 };
 
@@ -151,6 +155,11 @@ nativeTest('commands that wait for all earlier ones do not keep those from start
   }
 });
 
+nativeTest('a next command has the nice value that its batch has been given', async (t) => {
+  const lines = await linesAfter(() => sh('renice -n 2 -p $(pgrep -P $(pgrep -x timeout))'), 'nice');
+  t.deepEqual([...new Set(lines)], ['2']);
+});
+
 nativeTest('a path that the user hides is closed to her next command', async (t) => {
   await sh('echo secret >~/private');
   const lines = await linesAfter(() => sh('plumpos confine --hide ~/private'), '{ cat ~/private || echo closed; }');
@@ -176,7 +185,7 @@ nativeTest('a sweep that never ends gives other work its turn', async (t) => {
 nativeTest('a lost command that has appended is not repeated, although its job has created the file', async (t) => {
   await lab.settle('head', ['head alive', 'n1 alive', 'n2 alive']);
   const append = `[ -e appended ] && exit
-    [ ${FIRST_PID} = $$ ] && : >all && exit; echo {} >>all; : >appended; sleep 600`;
+    [ ${FIRST_PID} = $$ ] && : >all && exit; echo {} >>all; : >appended; sleep 10m`;
   await sh(scriptFile('command', append));
   const number = await sh('plumpos batch --detach -j 1 --only n2 "$(cat command)" ::: $(seq 8)');
   t.teardown(() => sh.try(`plumpos sweeps cancel ${number}`));

@@ -6,6 +6,8 @@ import { readBytes } from '../../../system/linux/files/read-text.ts';
 const PROTOCOL_IN_USE = /^(?!NETLINK )\S+ +\d+ +[1-9]/m;
 /** The first and the ninth number are the bytes that were received and sent. */
 const NO_TRAFFIC = /^ *eth0: *0(?: +\d+){7} +0 /m;
+/** The shim would take an earlier job's packets for a leftover, and let no job go on with a next command. */
+const NO_LOOPBACK_TRAFFIC = /^ *lo: *0 /m;
 
 /**
  * A job has no capabilities, so it can leave only sockets and connections. One in TIME-WAIT would keep the next job
@@ -15,7 +17,8 @@ const NO_TRAFFIC = /^ *eth0: *0(?: +\d+){7} +0 /m;
 export function isNetworkUnused(namespace: string): boolean {
   using inside = openNamespace(namespace);
   const read = (name: string) => readBytes(`/proc/thread-self/net/${name}`);
+  const hasNoTraffic = (devices: string) => NO_TRAFFIC.test(devices) && NO_LOOPBACK_TRAFFIC.test(devices);
   return inside.run(
-    () => NO_TRAFFIC.test(read('dev')) && !PROTOCOL_IN_USE.test(read('protocols')) && / tw 0 /.test(read('sockstat')),
+    () => hasNoTraffic(read('dev')) && !PROTOCOL_IN_USE.test(read('protocols')) && / tw 0 /.test(read('sockstat')),
   );
 }
