@@ -15,6 +15,8 @@ export interface Clues {
   readonly callsFlock: boolean;
   /** It looks up System V semaphores, message queues or shared memory, and would not find those of home. */
   readonly usesSystemV: boolean;
+  /** It reads the device numbers of files, which change with a migration. */
+  readonly readsDevices: boolean;
   /** The files whose names are those of SQLite databases. */
   readonly databases: readonly string[];
   /** It switches a database to WAL mode, so jobs on other members would get a locking error. */
@@ -31,10 +33,12 @@ const MAX_CLUE_PATHS = 16;
 
 /** The deputy sends only the lines of a script that have one of these words. The patterns below need them. */
 export const CLUE_MARKS = {
-  CALL_MARKS:
-    'flock journal_mode JOURNAL_MODE /dev/shm/ semget msgget shmget sem_get msg_get_queue sysv_ipc IPC:: sh_history'.split(
-      ' ',
-    ),
+  CALL_MARKS: [
+    ...'flock journal_mode JOURNAL_MODE /dev/shm/ semget msgget shmget sem_get msg_get_queue sysv_ipc IPC::'.split(' '),
+    'sh_history',
+    'st_dev',
+    'stat -',
+  ],
   DATABASE_MARKS: ['.db', '.sqlite'],
 } as const;
 
@@ -43,6 +47,8 @@ const DATABASE = /.\.(?:db3?|sqlite3?)$/;
 const SHARED_MEMORY = /^\/dev\/shm\/[^/]+/;
 /** The calls as C, Perl and PHP name them, and the modules of Python and Perl. */
 const SYSTEM_V = /\b(?:(?:sem|msg|shm)get|sem_get|msg_get_queue|sysv_ipc|IPC::(?:SysV|Semaphore|Msg|Share\w*))\b/;
+/** The field as C and Python name it, and the formats of stat(1). Statistics has an `st_dev` too, but as a variable. */
+const DEVICE_NUMBER = /(?:\.|->)st_dev\b|\bstat -[^\n|;&)]{0,80}%[dD]/;
 
 export function findClues({ cwd, argv, env, lines }: CommandText): Clues {
   const args = argv.slice(0, MAX_ARGS);
@@ -58,6 +64,7 @@ export function findClues({ cwd, argv, env, lines }: CommandText): Clues {
   return {
     callsFlock: /\bflock\b/.test(text),
     usesSystemV: SYSTEM_V.test(text),
+    readsDevices: DEVICE_NUMBER.test(text),
     databases: distinct(files([...values, ...words].filter((word) => DATABASE.test(word) && !/[\s'"]/.test(word)))),
     asksForWal: /journal_mode\W{1,4}wal/i.test(text),
     sharedMemory: inMemory([...named, ...words, ...variables]).map((entry) => ({

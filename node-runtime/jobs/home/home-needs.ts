@@ -65,6 +65,7 @@ export function findHomeNeeds(request: RunRequest, context: NeedsContext): HomeN
     ...each('home-fifo', request.specials),
     // With --home the user lets the job migrate, and it has System V objects of its own.
     ...(clues.usesSystemV && request.where !== 'home' ? [obstacle('calls-system-v')] : []),
+    ...(clues.readsDevices && request.where !== 'home' ? [obstacle('reads-devices')] : []),
     ...(clues.asksForWal && databases.length === 0 ? [obstacle('asks-for-wal')] : []),
   ];
   return {

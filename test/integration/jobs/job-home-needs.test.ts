@@ -36,6 +36,11 @@ test.serial('ps --why names the FIFO or descriptor that keeps a job at home', as
   t.notRegex(await whyOf('# flock is only mentioned here', '5>>log'), /it uses descriptor 5/);
 });
 
+test.serial('a script that reads device numbers stays at home', async (t) => {
+  for (const line of ['top=$(stat -c %d .)', 'top = os.stat(".").st_dev'])
+    t.regex(await whyOf(line), /it uses the device numbers of files/);
+});
+
 test.serial('a program that its user may only execute stays at home', async (t) => {
   await rig.sh('install -m 711 /bin/sleep unreadable', { uid: 0 });
   const why = await output('pid=$(plumpos run --detach ./unreadable 60); plumpos ps --why; plumpos kill $pid');

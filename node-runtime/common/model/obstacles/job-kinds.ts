@@ -45,6 +45,10 @@ const PIN_KINDS = {
     text: 'it uses System V IPC: its semaphores, queues and memory exist only on this machine',
     remedy: `if only its own processes use them, ${IF_HARMLESS}`,
   },
+  'reads-devices': {
+    text: 'it uses the device numbers of files: they change with each migration',
+    remedy: `if it does not compare them with earlier ones, ${IF_HARMLESS}`,
+  },
   'asks-for-wal': { text: `it uses SQLite: ${WAL_REASON}`, remedy: WITHOUT_WAL },
   'home-database': { text: `it uses {path}: ${WAL_REASON}`, remedy: WITHOUT_WAL },
   'small-home': {

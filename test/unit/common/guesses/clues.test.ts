@@ -11,6 +11,14 @@ test('flock is found as a command and as a call, but not inside another word', (
   t.false(cluesOf(['./flocking']).callsFlock);
 });
 
+test('a device number is found in a call and in a format, but not a standard deviation or another format', (t) => {
+  const readsDevices = (line) => cluesOf(['./count'], [line]).readsDevices;
+  for (const line of ['top = os.stat(".").st_dev', 'd=$(stat -c %d .)', "stat --format='%i %D' a"])
+    t.true(readsDevices(line), line);
+  for (const line of ['st_dev = sqrt(variance)', 'printf "$(stat -c %s a) %d" 1', 'vmstat -n 1 | printf %d'])
+    t.false(readsDevices(line), line);
+});
+
 test('databases are found in options and scripts', (t) => {
   const clues = cluesOf(['tool', '--db=../a.sqlite'], ["connect('b.db').execute('PRAGMA journal_mode = WAL')"]);
   t.deepEqual([clues.databases, clues.asksForWal], [['/a.sqlite', '/work/b.db'], true]);
