@@ -20,7 +20,7 @@ export const psVerb = defineVerb({
   group: 'Jobs',
   summary: 'list your jobs and their hosts (root sees all jobs)',
   details: `PID is the PID at home, which the program also sees as its own. NMIGS counts migrations. --why inspects
-each job now; docs/reference/troubleshooting.md explains the reasons, and docs/reference/what-can-migrate.md lists them all.
+each job now; docs/reference/troubleshooting.md and docs/reference/what-can-migrate.md explain the reasons.
 Arguments of ps(1) such as aux and -ef are accepted and ignored.`,
   rewrite: (args) => args.filter((arg) => !PS_LETTERS.test(arg)),
   examples: ['plumpos ps', 'plumpos ps --all --why', 'plumpos ps --guests --json'],
