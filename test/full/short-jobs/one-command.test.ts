@@ -156,8 +156,8 @@ nativeTest('commands that wait for all earlier ones do not keep those from start
 });
 
 nativeTest('a next command has the nice value that its batch has been given', async (t) => {
-  const lines = await linesAfter(() => sh('renice -n 2 -p $(pgrep -P $(pgrep -x timeout))'), 'nice');
-  t.deepEqual([...new Set(lines)], ['2']);
+  const lines = await linesAfter(() => sh('renice -n 17 -p $(pgrep -P $(pgrep -x timeout))'), 'nice');
+  t.deepEqual([...new Set(lines)], ['17']);
 });
 
 nativeTest('a path that the user hides is closed to her next command', async (t) => {

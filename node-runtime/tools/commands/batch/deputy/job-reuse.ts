@@ -16,11 +16,6 @@ const IDLE_MS = 50;
 /** How often a new job finds out whether the room has grown, and a job ends again for a try that is still queued. */
 const AGAIN_MS = 500;
 
-interface TurnState {
-  /** It has a new job, and home has not said yet whether that must wait. */
-  isAsking: boolean;
-}
-
 export class JobReuse {
   readonly #idle = new Map<DeputyProcess, NodeJS.Timeout>();
   readonly #waiting: ((turn: Turn) => void)[] = [];
@@ -28,12 +23,14 @@ export class JobReuse {
   readonly #exits = new Set<Promise<unknown>>();
   /** Set while a job has been offered recently. */
   #whileShort: NodeJS.Timeout | undefined;
-  /** The open turns, oldest first, and how many of them the room is taken to hold. */
-  readonly #turns = new Set<TurnState>();
+  /** The open turns, and how many of them the room is taken to hold. */
+  #turns = 0;
   #capacity = 0;
+  /** The turns with a new job of which home has not said yet whether it must wait. */
+  readonly #asking = new Set<symbol>();
   /** The turns that wait for a CPU, before and after a job has ended for them. */
-  readonly #queued = new Set<TurnState>();
-  readonly #yieldedAt = new Map<TurnState, number>();
+  readonly #queued = new Set<symbol>();
+  readonly #yieldedAt = new Map<symbol, number>();
   /** Set while no new job may probe the room. */
   #probePause: NodeJS.Timeout | undefined;
   #isClosed = false;
@@ -82,9 +79,8 @@ export class JobReuse {
   #admit(): void {
     while (this.#idle.size > 0 && this.#mustYield()) this.#takeOldest()?.answer();
     while (this.#waiting.length > 0) {
-      // If no earlier command is left to offer a job, one is kept until it is clear that this turn does not need its CPU.
-      const [oldest] = this.#turns;
-      const hasIdle = this.#idle.size > (oldest?.isAsking === true ? 1 : 0);
+      // One job is kept until it is clear that no earlier command needs its CPU.
+      const hasIdle = this.#idle.size > Math.min(1, this.#asking.size);
       if (!hasIdle && !this.#allowsNewJob()) return;
       this.#waiting.shift()?.(this.#turn(hasIdle ? this.#takeOldest() : undefined));
     }
@@ -92,7 +88,7 @@ export class JobReuse {
 
   /** While commands are short, new jobs replace those that have ended. Now and then, one more probes the room. */
   #allowsNewJob(): boolean {
-    const room = this.#capacity - this.#turns.size - this.#idle.size;
+    const room = this.#capacity - this.#turns - this.#idle.size;
     return this.#whileShort === undefined || room > 0 || (room === 0 && this.#probePause === undefined);
   }
 
@@ -102,7 +98,7 @@ export class JobReuse {
     if (!isPaused) this.#admit();
   }
 
-  /** Commands start in order, so each one in home's queue gets a CPU before a later one takes a job. */
+  /** A later command may wait for an earlier one, so a job ends for each command in home's queue. */
   #mustYield(): boolean {
     const nowMs = performance.now();
     const [[queued], [[yielded, atMs] = [undefined, nowMs]]] = [this.#queued, this.#yieldedAt];
@@ -113,7 +109,8 @@ export class JobReuse {
     return true;
   }
 
-  #dequeue(turn: TurnState): void {
+  #dequeue(turn: symbol): void {
+    this.#asking.delete(turn);
     this.#queued.delete(turn);
     this.#yieldedAt.delete(turn);
   }
@@ -128,21 +125,20 @@ export class JobReuse {
   }
 
   #turn(given: DeputyProcess | undefined): Turn {
-    const turn = { isAsking: given === undefined };
+    const turn = Symbol();
+    if (given === undefined) this.#asking.add(turn);
     let [idle, hasStarted] = [given, false];
-    let isProbe = this.#turns.add(turn).size + this.#idle.size > this.#capacity && given === undefined;
+    let isProbe = ++this.#turns + this.#idle.size > this.#capacity && given === undefined;
     if (isProbe) {
       this.#capacity++;
       this.#pauseProbes(true);
     }
     const setQueued = (isQueued: boolean): void => {
-      turn.isAsking = false;
       this.#dequeue(turn);
-      if (isQueued) {
-        isProbe = false;
-        this.#queued.add(turn);
-        this.#capacity = this.#turns.size + this.#idle.size - this.#queued.size;
-      }
+      if (isQueued) this.#queued.add(turn);
+      isProbe &&= !isQueued;
+      const held = this.#turns + this.#idle.size - this.#queued.size;
+      this.#capacity = isQueued ? held : Math.max(this.#capacity, held);
       this.#admit();
     };
     const started = (): void => {
@@ -156,7 +152,7 @@ export class JobReuse {
       return taken;
     };
     const dispose = (): void => {
-      this.#turns.delete(turn);
+      this.#turns--;
       this.#dequeue(turn);
       // The try was withdrawn.
       if (idle !== undefined) this.offer(idle);

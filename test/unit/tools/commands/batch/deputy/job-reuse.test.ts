@@ -1,4 +1,5 @@
 // Which command of a batch gets an idle job, and when a job ends instead.
+import { setTimeout as sleep } from 'node:timers/promises';
 import test from 'ava';
 import { JobReuse } from '#runtime/tools/commands/batch/deputy/job-reuse.ts';
 
@@ -40,7 +41,7 @@ function fullRoom({ isReportLate = false } = {}) {
     await new Promise((resolve) => setImmediate(resolve));
   };
   for (let count = 0; count < 20; count++) void submit();
-  return { reuse, room, finishOne };
+  return { reuse, room, finishOne, addSlot: end };
 }
 
 test('the queue of a batch of short commands drains, and the commands start in order', async (t) => {
@@ -67,6 +68,18 @@ test('commands that wait for all earlier ones never take every slot, although ho
     t.is(room.order.filter((seq) => seq <= last).length, last);
     await reuse.close();
   }
+});
+
+test('a batch goes on probing after a queued command has got a new slot', async (t) => {
+  const { reuse, room, finishOne, addSlot } = fullRoom();
+  await new Promise((resolve) => setImmediate(resolve));
+  for (let count = 0; count < 100; count++) await finishOne();
+  while (room.queue.length === 0) await sleep(20);
+  for (let count = 0; count < 4; count++) addSlot();
+  for (const end = performance.now() + 60_000; room.running.length < 12 && performance.now() < end; await sleep(20))
+    if (room.running.length > 8) await finishOne();
+  t.is(room.running.length, 12);
+  await reuse.close();
 });
 
 test('tries that cannot start cost the batch its slots only for a while', async (t) => {
