@@ -15,7 +15,12 @@ test('a device number is found in a call and in a format, but not a standard dev
   const readsDevices = (line) => cluesOf(['./count'], [line]).readsDevices;
   for (const line of ['top = os.stat(".").st_dev', 'd=$(stat -c %d .)', "stat --format='%i %D' a"])
     t.true(readsDevices(line), line);
-  for (const line of ['st_dev = sqrt(variance)', 'printf "$(stat -c %s a) %d" 1', 'vmstat -n 1 | printf %d'])
+  for (const line of [
+    'st_dev = sqrt(variance)',
+    'printf "$(stat -c %s a) %d" 1',
+    'vmstat -n 1 | printf %d',
+    'stat -c %s log.$(date +%d)',
+  ])
     t.false(readsDevices(line), line);
 });
 
