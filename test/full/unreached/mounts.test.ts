@@ -1,5 +1,7 @@
 // A job that uses a mount which it does not get fails with the cure, and one that only passes by succeeds.
 import test from 'ava';
+import { readMounts } from '#runtime/system/linux/files/mount-table.ts';
+import { uniqueMountId } from '#runtime/system/linux/files/unique-mount-id.ts';
 import { until } from '../../helpers/jobs/unreached-cases.ts';
 import { killAgent } from '../../helpers/lab/agents.ts';
 import { labForJobs } from '../../helpers/lab/lab-fixtures.ts';
@@ -148,7 +150,10 @@ test.serial("GNOME's shares fail a job only while there are any, and can be list
   await sh(`plumpos mounts --remove ${SHARES} 2>&1; fusermount3 -uz ${SHARES}`);
 });
 
-test.serial('a new job gets the directory that has replaced the source of a bind mount of FUSE', async (t) => {
+/** Only these kernels have unique mount IDs. A native lab has the kernel of this machine. */
+const sinceLinux68 = uniqueMountId(readMounts()[0].id) === undefined ? test.serial.skip : test.serial;
+
+sinceLinux68('a new job gets the directory that has replaced the source of a bind mount of FUSE', async (t) => {
   await asRoot('cd /srv; mkdir -p inputs fuse bound; bindfs inputs fuse');
   t.teardown(() => asRoot('umount -l /srv/bound /srv/fuse'));
   const bind = (text) =>
