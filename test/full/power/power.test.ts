@@ -90,8 +90,9 @@ test.serial("a bug report has none of that job's arguments and environment, and 
 
 test.serial('reboot warns only about a node that may not come back, and --force accepts a loss', async (t) => {
   t.like(await plumpos('reboot', '--all', '--dry-run'), { status: 0, stderr: '' });
-  const stick = '/sys/block/sda/device/delete';
-  await lab.on('n2', 'sh', '-c', `echo 1 >${stick}; echo result >/run/plumpos/scratch/result`);
+  // The stick and the empty card reader get their names in any order.
+  const unplug = 'for disk in /sys/block/sd*; do echo 1 >$disk/device/delete; done';
+  await lab.on('n2', 'sh', '-c', `${unplug}; echo result >/run/plumpos/scratch/result`);
   const [before, screen] = [await node('n2'), lastWords('n2')];
   t.like(await plumpos('reboot', '--force', 'n2'), {
     status: 0,
