@@ -25,6 +25,9 @@ export const NAME_CACHE = /^\/var\/(lib\/sss\/mc|cache\/nscd)\//;
 /** All of a user's programs write to these, so an undo would refuse every resume for a file that any of them remakes. */
 export const CACHE_DIRECTORIES = ['/.cache/', '/__pycache__', '/hsperfdata_'];
 
+/** Go's tools count their own use in mapped files here, without a lock. A lost count must not fail a build. */
+export const USAGE_COUNTERS = '/go/telemetry/local/';
+
 /** Patterns for files in which a repeated line does no harm. Otherwise a sweep would repeat no lost job that keeps a log. */
 export const LOG_NAMES = ['log', '*.log', 'log.*'];
 

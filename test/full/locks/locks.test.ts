@@ -24,14 +24,19 @@ async function onBoth(directory, program, options = '') {
   return { statuses, errors: await sh('cat err') };
 }
 
-test.serial('a job that writes over the bytes of another member in a mapped file fails, and names it', async (t) => {
-  // A new file would send the store home, so each job reports it through a file that exists already.
-  const program = `cells = mmap.mmap(os.open('cells', os.O_RDWR), 0); report = os.open(f'stored{me}', os.O_WRONLY | os.O_CREAT)
+// A new file would send the store home, so each job reports it through a file that exists already.
+const COUNT_IN_ONE_CELL = `cells = mmap.mmap(os.open('cells', os.O_RDWR), 0); report = os.open(f'stored{me}', os.O_WRONLY | os.O_CREAT)
 meet('mapped'); time.sleep(1); cells[0] += me; os.write(report, b'x'); os.fsync(report)
 while os.path.getsize(f'stored{3 - me}') == 0: time.sleep(0.05)`;
-  const { statuses, errors } = await onBoth('same-cells', program);
+
+test.serial('a job that writes over the bytes of another member in a mapped file fails, and names it', async (t) => {
+  const { statuses, errors } = await onBoth('same-cells', COUNT_IN_ONE_CELL);
   t.is(statuses, '0 1');
   t.regex(errors, /same-cells\/cells: another PC has changed the same part of this mapped file/);
+});
+
+test.serial("a lost count in the usage statistics of Go's tools fails no job", async (t) => {
+  t.deepEqual(await onBoth('.config/go/telemetry/local', COUNT_IN_ONE_CELL), { statuses: '0 0', errors: '' });
 });
 
 test.serial('a mutex in a mapped file that two members use fails a job', async (t) => {

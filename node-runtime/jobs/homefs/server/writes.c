@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "../process.h"
@@ -172,7 +173,10 @@ static int merge(const struct handle *handle, const struct request *request)
 		job_records_path(node->volume, node->fd, path, sizeof path);
 		note_failure(each->job, "mutex", path);
 	}
-	return error;
+	if (error != HOMEFS_PAGE_CONFLICT)
+		return error;
+	job_records_path(node->volume, node->fd, path, sizeof path);
+	return strstr(path, USAGE_COUNTERS) == NULL ? error : 0;
 }
 
 int writes_merge(struct request *request)
