@@ -23,8 +23,8 @@ export async function shareVolumes(
   const binds = chooseBinds(possible.filter((bind) => reachable.has(sourcePath(bind))).flatMap(withType));
   const own = await offer(served.filter((mount) => !binds.some(({ path }) => path === mount.path)));
   const shared = own.flatMap(({ path: outer, number }) =>
-    binds.flatMap(({ path, inner, isFile, ...bind }) =>
-      bind.outer === outer ? { path, number, isFile, ...(inner !== '' && { inner }) } : [],
+    binds.flatMap(({ path, inner, innerId, isFile, ...bind }) =>
+      bind.outer === outer ? { path, number, isFile, ...(inner !== '' && { inner, innerId }) } : [],
     ),
   );
   return [...own, ...shared];
@@ -41,10 +41,11 @@ async function reachableSources(
 }
 
 /** Drops the bind unless both of its paths lead to one file or directory. */
-function withType(bind: Bind): (Bind & { readonly isFile: boolean })[] {
+function withType(bind: Bind): (Bind & { readonly isFile: boolean; readonly innerId: string })[] {
   const [target, source] = [statusOf(bind.path), statusOf(sourcePath(bind))];
   if (target === undefined || target.dev !== source?.dev || target.ino !== source.ino) return [];
-  return target.isFile() || target.isDirectory() ? [{ ...bind, isFile: target.isFile() }] : [];
+  const innerId = `${target.ino} ${target.birthtimeNs}`;
+  return target.isFile() || target.isDirectory() ? [{ ...bind, isFile: target.isFile(), innerId }] : [];
 }
 
 function statusOf(path: string): BigIntStats | undefined {
