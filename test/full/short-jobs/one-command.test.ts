@@ -137,26 +137,28 @@ nativeTest('a next command gets a file system that was mounted or replaced since
   }
 });
 
-nativeTest(
-  'a next command and a new job get the new directory of a bind mount that keeps its ID and source',
-  async (t) => {
+const bind = (text) => `cd /srv; mkdir -p bound; umount bound; rm -rf source; mkdir source; echo ${text} >source/file
+  mount --bind source bound`;
+
+nativeTest('a next command gets the new directory of a bind mount that keeps its ID and source', async (t) => {
+  t.teardown(() => lab.on('head', 'umount', '-l', '/srv/bound'));
+  for (const text of ['first', 'second']) {
+    // A job's own mounts may change at the same time.
+    const replace = () => lab.on('head', 'sh', '-c', `${bind(text)}; ip netns add ${text}`);
+    const lines = await linesAfter(replace, 'cat /srv/bound/file 2>&1');
+    t.deepEqual([...new Set(lines)], [text]);
+  }
+});
+
+for (const [name, place] of Object.entries({ node: '--on n1', home: '--home --nomig' }))
+  nativeTest(`a waiting sandbox does not give a job with ${place} the old directory of a bind mount`, async (t) => {
     t.teardown(() => lab.on('head', 'umount', '-l', '/srv/bound'));
-    const bind = (
-      text,
-    ) => `cd /srv; mkdir -p bound; umount bound; rm -rf source; mkdir source; echo ${text} >source/file
-    mount --bind source bound; ip netns add ${text}`;
-    for (const text of ['first', 'second']) {
-      const lines = await linesAfter(() => lab.on('head', 'sh', '-c', bind(text)), 'cat /srv/bound/file 2>&1');
-      t.deepEqual([...new Set(lines)], [text]);
-    }
-    // Each job leaves a sandbox that waits for the next one.
-    for (const text of ['third', 'fourth']) {
-      await sh('plumpos run --on n1 true; sleep 1');
+    for (const text of [`${name}1`, `${name}2`, `${name}3`]) {
+      await sh(`plumpos run ${place} true; sleep 1`);
       await lab.on('head', 'sh', '-c', bind(text));
-      t.is(await sh('plumpos run --on n1 cat /srv/bound/file'), text);
+      t.is(await sh(`plumpos run ${place} cat /srv/bound/file`), text);
     }
-  },
-);
+  });
 
 nativeTest('commands that wait for all earlier ones do not keep those from starting', async (t) => {
   for (const last of [12, 60]) {

@@ -2,6 +2,8 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { settleBoth } from '../../../common/base/settle-both.ts';
 import { routeConnections } from '../../job/linux/connection-routes.ts';
+import { identityOf } from '../../job/linux/mount-identity.ts';
+import type { HomeMount } from '../../../common/model/job/job-spec.ts';
 import { type MountEntry, mountsAtLastChange, withoutJobMounts } from '../../../system/linux/files/mount-table.ts';
 import { borrowsDescriptors } from '../core/host-rules.ts';
 import type { Guest } from '../guest.ts';
@@ -60,7 +62,16 @@ export function fitsSandbox(guest: Guest): boolean {
 }
 
 function shapeOf({ spec }: Guest): string {
-  return JSON.stringify(SANDBOX_FIELDS.map((field) => spec[field])) + borrowsDescriptors(spec) + mountsText();
+  const fields = JSON.stringify(SANDBOX_FIELDS.map((field) => spec[field]));
+  return fields + borrowsDescriptors(spec) + mountsText() + (spec.files === undefined ? identitiesOf(spec.mounts) : '');
+}
+
+/** A job without the file server has these mounts themselves, and a replaced bind mount can leave the table as it was. */
+function identitiesOf(used: readonly HomeMount[]): string {
+  return mountsAtLastChange()
+    .filter(({ path }) => used.some((mount) => mount.path === path))
+    .map(identityOf)
+    .join();
 }
 
 /** A sandbox keeps the file systems of this machine that were mounted when it was created. */
