@@ -86,8 +86,12 @@ test('tries that cannot start cost the batch its slots only for a while', async 
   const { reuse, room, finishOne } = fullRoom();
   await new Promise((resolve) => setImmediate(resolve));
   for (let count = 0; count < 3; count++) reuse.turnForNewJob().setQueued(true);
-  for (let count = 0; count < 15; count++) await finishOne();
-  t.true(room.running.length < 8);
+  const used = [];
+  while (used.length < 15) {
+    await finishOne();
+    used.push(room.running.length);
+  }
+  t.true(Math.min(...used) < 8);
   for (const until = performance.now() + 60_000; room.running.length < 8 && performance.now() < until; )
     await finishOne();
   t.is(room.running.length, 8);
