@@ -1,12 +1,18 @@
 // Tells a mount from an earlier one at its path, although the kernel reuses mount IDs.
 import { statSync } from 'node:fs';
 import type { HomeMount } from '../../../common/model/job/job-spec.ts';
-import { type MountEntry, mountsAtLastChange, withoutJobMounts } from '../../../system/linux/files/mount-table.ts';
+import {
+  mountChanges,
+  type MountEntry,
+  mountsAtLastChange,
+  withoutJobMounts,
+} from '../../../system/linux/files/mount-table.ts';
 import { uniqueMountId } from '../../../system/linux/files/unique-mount-id.ts';
 import { chooseMounts } from '../core/home-mounts.ts';
 
 /** For each table, the mount points that cannot hang. */
 const localPaths = new WeakMap<readonly MountEntry[], ReadonlySet<string>>();
+let last: { readonly changes: number; readonly table: readonly MountEntry[]; readonly identity: string } | undefined;
 
 /** Before Linux 6.8, it misses the replacement of a network file system's bind mount by one with the same source path. */
 export function identityOf(mount: MountEntry | undefined): string {
@@ -22,9 +28,14 @@ function localIdentityOf(mount: MountEntry | undefined): string {
 
 /** Covers all but the mounts that come and go with jobs. Undefined if one of `used` could be replaced unnoticed. */
 export function identityOfTable(used: readonly HomeMount[]): string | undefined {
-  const table = withoutJobMounts(mountsAtLastChange());
+  const [all, changes] = [mountsAtLastChange(), mountChanges()];
+  if (last?.changes !== changes) {
+    const table = withoutJobMounts(all);
+    last = { changes, table, identity: table.map(localIdentityOf).join() };
+  }
+  const { table, identity } = last;
   const isUnsure = ({ path, remote }: HomeMount) => remote && table.some((each) => each.path === path && isBound(each));
-  return used.some(isUnsure) ? undefined : table.map(localIdentityOf).join();
+  return used.some(isUnsure) ? undefined : identity;
 }
 
 /** The table names the source of a bind mount only by its path, which another directory can take. */

@@ -34,6 +34,7 @@ let own: { readonly text: string; readonly mounts: readonly MountEntry[] } = { t
 
 /** The descriptor on which the kernel reports changes. */
 let watched: number | undefined;
+let changes = 0;
 
 /** Returns the mounts of a process, oldest first. Our own table is the same array for as long as it is unchanged. */
 export function readMounts(pid: number | 'self' = 'self'): readonly MountEntry[] {
@@ -52,7 +53,14 @@ export function readMounts(pid: number | 'self' = 'self'): readonly MountEntry[]
 export function mountsAtLastChange(): readonly MountEntry[] {
   const isFirst = watched === undefined;
   watched ??= openSync('/proc/self/mountinfo', 'r');
-  return hasChanged(watched) || isFirst ? readMounts() : own.mounts;
+  if (!hasChanged(watched) && !isFirst) return own.mounts;
+  changes++;
+  return readMounts();
+}
+
+/** Counts the changes that {@link mountsAtLastChange} has noticed, including those that leave the table as it was. */
+export function mountChanges(): number {
+  return changes;
 }
 
 export function withoutJobMounts(mounts: readonly MountEntry[]): MountEntry[] {
