@@ -13,7 +13,7 @@ export interface Turn extends Disposable {
 
 /** A job waits this long for a command that the batch has yet to read or print. */
 const IDLE_MS = 50;
-/** How often a new job finds out whether the room has grown, and a job ends again for a try that is still queued. */
+/** How often the room is probed and a job ends again for a queued try, and how long a job is kept for an asking one. */
 const AGAIN_MS = 500;
 
 export class JobReuse {
@@ -30,7 +30,8 @@ export class JobReuse {
   readonly #asking = new Set<symbol>();
   /** The turns that wait for a CPU, before and after a job has ended for them. */
   readonly #queued = new Set<symbol>();
-  readonly #yieldedAt = new Map<symbol, number>();
+  readonly #yielded = new Set<symbol>();
+  #yieldedAtMs = 0;
   /** Set while no new job may probe the room. */
   #probePause: NodeJS.Timeout | undefined;
   #isClosed = false;
@@ -59,7 +60,7 @@ export class JobReuse {
       idle.answer();
       this.#admit();
     };
-    this.#idle.set(idle, setTimeout(letEnd, IDLE_MS));
+    this.#idle.set(idle, setTimeout(letEnd, this.#waiting.length > 0 ? AGAIN_MS : IDLE_MS));
   }
 
   /** Lets the idle jobs end and the waiting commands go on. It resolves when home knows of every end. */
@@ -89,7 +90,8 @@ export class JobReuse {
   /** While commands are short, new jobs replace those that have ended. Now and then, one more probes the room. */
   #allowsNewJob(): boolean {
     const room = this.#capacity - this.#turns - this.#idle.size;
-    return this.#whileShort === undefined || room > 0 || (room === 0 && this.#probePause === undefined);
+    const mayProbe = this.#probePause === undefined && this.#asking.size === 0;
+    return this.#whileShort === undefined || room > 0 || (room === 0 && mayProbe);
   }
 
   #pauseProbes(isPaused: boolean): void {
@@ -101,18 +103,17 @@ export class JobReuse {
   /** A later command may wait for an earlier one, so a job ends for each command in home's queue. */
   #mustYield(): boolean {
     const nowMs = performance.now();
-    const [[queued], [[yielded, atMs] = [undefined, nowMs]]] = [this.#queued, this.#yieldedAt];
-    const due = queued ?? (nowMs - atMs >= AGAIN_MS ? yielded : undefined);
-    if (due === undefined) return false;
-    this.#dequeue(due);
-    this.#yieldedAt.set(due, nowMs);
+    const [queued] = this.#queued;
+    if (queued === undefined && (this.#yielded.size === 0 || nowMs - this.#yieldedAtMs < AGAIN_MS)) return false;
+    if (queued !== undefined && this.#queued.delete(queued)) this.#yielded.add(queued);
+    this.#yieldedAtMs = nowMs;
     return true;
   }
 
   #dequeue(turn: symbol): void {
     this.#asking.delete(turn);
     this.#queued.delete(turn);
-    this.#yieldedAt.delete(turn);
+    this.#yielded.delete(turn);
   }
 
   #takeOldest(): DeputyProcess | undefined {
