@@ -12,6 +12,7 @@ import { chooseMounts } from '../core/home-mounts.ts';
 
 /** For each table, the mount points that cannot hang. */
 const localPaths = new WeakMap<readonly MountEntry[], ReadonlySet<string>>();
+/** A renamed mount point changes the table without an event, and a replaced mount can do the opposite. */
 let last: { readonly changes: number; readonly table: readonly MountEntry[]; readonly identity: string } | undefined;
 
 /** Before Linux 6.8, it misses the replacement of a network file system's bind mount by one with the same source path. */
@@ -28,14 +29,13 @@ function localIdentityOf(mount: MountEntry | undefined): string {
 
 /** Covers all but the mounts that come and go with jobs. Undefined if one of `used` could be replaced unnoticed. */
 export function identityOfTable(used: readonly HomeMount[]): string | undefined {
-  const [all, changes] = [mountsAtLastChange(), mountChanges()];
-  if (last?.changes !== changes) {
-    const table = withoutJobMounts(all);
-    last = { changes, table, identity: table.map(localIdentityOf).join() };
+  const [table, changes] = [mountsAtLastChange(), mountChanges()];
+  if (last?.changes !== changes || last.table !== table) {
+    const identities = withoutJobMounts(table).map((mount) => `${mount.path} ${localIdentityOf(mount)}`);
+    last = { changes, table, identity: identities.join() };
   }
-  const { table, identity } = last;
   const isUnsure = ({ path, remote }: HomeMount) => remote && table.some((each) => each.path === path && isBound(each));
-  return used.some(isUnsure) ? undefined : identity;
+  return used.some(isUnsure) ? undefined : last.identity;
 }
 
 /** The table names the source of a bind mount only by its path, which another directory can take. */
