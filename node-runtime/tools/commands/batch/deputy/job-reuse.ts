@@ -90,14 +90,13 @@ export class JobReuse {
   /** While commands are short, new jobs replace those that have ended. Now and then, one more probes the room. */
   #allowsNewJob(): boolean {
     const room = this.#capacity - this.#turns - this.#idle.size;
-    const mayProbe = this.#probePause === undefined && this.#asking.size === 0;
-    return this.#whileShort === undefined || room > 0 || (room === 0 && mayProbe);
+    return this.#whileShort === undefined || room > 0 || (room === 0 && this.#probePause === undefined);
   }
 
-  #pauseProbes(isPaused: boolean): void {
+  #pauseProbes(ms: number): void {
     clearTimeout(this.#probePause);
-    this.#probePause = isPaused ? setTimeout(() => this.#pauseProbes(false), AGAIN_MS).unref() : undefined;
-    if (!isPaused) this.#admit();
+    this.#probePause = ms > 0 ? setTimeout(() => this.#pauseProbes(0), ms).unref() : undefined;
+    if (ms === 0) this.#admit();
   }
 
   /** A later command may wait for an earlier one, so a job ends for each command in home's queue. */
@@ -132,11 +131,13 @@ export class JobReuse {
     let isProbe = ++this.#turns + this.#idle.size > this.#capacity && given === undefined;
     if (isProbe) {
       this.#capacity++;
-      this.#pauseProbes(true);
+      // A busy home answers late, and probes must not pile up in its queue.
+      this.#pauseProbes(MAX_SHORT_MS);
     }
     const setQueued = (isQueued: boolean): void => {
       this.#dequeue(turn);
       if (isQueued) this.#queued.add(turn);
+      if (isQueued && isProbe) this.#pauseProbes(AGAIN_MS);
       isProbe &&= !isQueued;
       const held = this.#turns + this.#idle.size - this.#queued.size;
       this.#capacity = isQueued ? held : Math.max(this.#capacity, held);
@@ -145,7 +146,7 @@ export class JobReuse {
     const started = (): void => {
       hasStarted = true;
       setQueued(false);
-      if (isProbe) this.#pauseProbes(false);
+      if (isProbe) this.#pauseProbes(0);
     };
     const takeIdle = (): DeputyProcess | undefined => {
       const taken = idle;
