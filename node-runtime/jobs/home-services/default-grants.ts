@@ -40,7 +40,8 @@ export class DefaultGrants {
     const mounts = withoutJobMounts(mountsAtLastChange());
     const unserved = chosen.unfollowed.flatMap(({ path, except = [] }) => (except.length === 0 ? path : []));
     const stamps = [home, `${home}/.config`].map((directory) => this.#stampOf(directory, chosen));
-    const key = JSON.stringify([user.uid, home, wishes, exceptions, mounts.map(({ id }) => id), unserved, stamps]);
+    const places = mounts.map(({ path, device, root }) => [path, device, root]);
+    const key = JSON.stringify([user.uid, home, wishes, exceptions, places, unserved, stamps]);
     const make = async (): Promise<string> => {
       const links = await readHomeLinks(user, home, unserved);
       const rules = defaultRules({ ...wishes, home, exceptions, links, mounts });

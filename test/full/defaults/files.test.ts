@@ -139,6 +139,15 @@ test.serial('the rules hold at every path of a bind mount', async (t) => {
   await expectRefusal(t, careless('echo x >>/srv/alias/.toolrc'), 'change', '\\S+/.toolrc');
 });
 
+test.serial('the rules hold at a bind mount that has the ID of an earlier mount', async (t) => {
+  const prepare = 'mkdir -p /srv/earlier /srv/profile; echo cookie >/srv/profile/cookies';
+  await lab.on('head', 'sh', '-c', `${prepare}; mount --bind /usr/share /srv/earlier`);
+  await sh(careless('true'));
+  await lab.on('head', 'sh', '-c', `umount /srv/earlier; mount --bind /srv/profile ${HOME}/.mozilla`);
+  t.teardown(() => lab.on('head', 'umount', '-l', `${HOME}/.mozilla`));
+  await expectRefusal(t, careless('cat ~/.mozilla/cookies'), 'read', '\\S+/cookies');
+});
+
 test.serial('with umask 077, settings stay readable and the known credentials stay closed', async (t) => {
   t.is(await sh('umask 077; echo slow >~/.privaterc; plumpos run --on n1 cat ~/.privaterc'), 'slow');
   await expectRefusal(t, `umask 077; ${careless('cat ~/.netrc')}`, 'read', `${HOME}/.netrc`);
