@@ -32,6 +32,8 @@ export class JobReuse {
   readonly #queued = new Set<symbol>();
   readonly #yielded = new Set<symbol>();
   #yieldedAtMs = 0;
+  /** The latest turn that probes the room, until its outcome is known. */
+  #probe: symbol | undefined;
   /** Set while no new job may probe the room. */
   #probePause: NodeJS.Timeout | undefined;
   #isClosed = false;
@@ -99,6 +101,12 @@ export class JobReuse {
     if (ms === 0) this.#admit();
   }
 
+  #endProbe(turn: symbol, pauseMs: number): void {
+    if (turn !== this.#probe) return;
+    this.#probe = undefined;
+    this.#pauseProbes(pauseMs);
+  }
+
   /** A later command may wait for an earlier one, so a job ends for each command in home's queue. */
   #mustYield(): boolean {
     const nowMs = performance.now();
@@ -128,8 +136,9 @@ export class JobReuse {
     const turn = Symbol();
     if (given === undefined) this.#asking.add(turn);
     let [idle, hasStarted] = [given, false];
-    let isProbe = ++this.#turns + this.#idle.size > this.#capacity && given === undefined;
-    if (isProbe) {
+    this.#turns++;
+    if (given === undefined && this.#turns + this.#idle.size > this.#capacity) {
+      this.#probe = turn;
       this.#capacity++;
       // A busy home answers late, and probes must not pile up in its queue.
       this.#pauseProbes(MAX_SHORT_MS);
@@ -137,8 +146,7 @@ export class JobReuse {
     const setQueued = (isQueued: boolean): void => {
       this.#dequeue(turn);
       if (isQueued) this.#queued.add(turn);
-      if (isQueued && isProbe) this.#pauseProbes(AGAIN_MS);
-      isProbe &&= !isQueued;
+      if (isQueued) this.#endProbe(turn, AGAIN_MS);
       const held = this.#turns + this.#idle.size - this.#queued.size;
       this.#capacity = isQueued ? held : Math.max(this.#capacity, held);
       this.#admit();
@@ -146,7 +154,7 @@ export class JobReuse {
     const started = (): void => {
       hasStarted = true;
       setQueued(false);
-      if (isProbe) this.#pauseProbes(0);
+      this.#endProbe(turn, 0);
     };
     const takeIdle = (): DeputyProcess | undefined => {
       const taken = idle;
@@ -156,6 +164,7 @@ export class JobReuse {
     const dispose = (): void => {
       this.#turns--;
       this.#dequeue(turn);
+      this.#endProbe(turn, AGAIN_MS);
       // The try was withdrawn.
       if (idle !== undefined) this.offer(idle);
       // A declined command asks for a new job, and no later one may take its place.
