@@ -4,6 +4,7 @@ import { chownSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { bytesOf, textOf } from '../../common/base/byte-text.ts';
+import { inodeIdOf } from '../job/linux/mount-identity.ts';
 import { bytes, choice, type Decoded, integer, list, object, text } from '../../common/base/decoder.ts';
 import { PlumpError } from '../../common/base/errors.ts';
 import { writeError } from '../../common/base/write-error.ts';
@@ -228,5 +229,5 @@ function makePrivate({ uid, gid }: JobUser, rule: Rule): string {
 /** It is '' if the file is missing, or if FUSE or NFS locks root out. */
 async function identityOf(file: string): Promise<string> {
   const state = await stat(Buffer.from(file, 'latin1'), { bigint: true }).catch(() => undefined);
-  return state === undefined ? '' : `${state.dev} ${state.ino} ${state.birthtimeNs}`;
+  return state === undefined ? '' : `${state.dev} ${inodeIdOf(state)}`;
 }

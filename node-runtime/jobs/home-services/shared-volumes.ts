@@ -1,6 +1,7 @@
 // Lets a bind mount of home use the volume of the mount that contains its source.
 import { lstatSync, type BigIntStats } from 'node:fs';
 import { isServed } from '../job/core/home-mounts.ts';
+import { inodeIdOf } from '../job/linux/mount-identity.ts';
 import { mountsAtLastChange } from '../../system/linux/files/mount-table.ts';
 import type { FileAccess, HomeMount } from '../../common/model/job/job-spec.ts';
 import { type Bind, chooseBinds, possibleBinds, sourcePath } from './core/bind-mounts.ts';
@@ -44,7 +45,7 @@ async function reachableSources(
 function withType(bind: Bind): (Bind & { readonly isFile: boolean; readonly innerId: string })[] {
   const [target, source] = [statusOf(bind.path), statusOf(sourcePath(bind))];
   if (target === undefined || target.dev !== source?.dev || target.ino !== source.ino) return [];
-  const innerId = `${target.ino} ${target.birthtimeNs}`;
+  const innerId = inodeIdOf(target);
   return target.isFile() || target.isDirectory() ? [{ ...bind, isFile: target.isFile(), innerId }] : [];
 }
 

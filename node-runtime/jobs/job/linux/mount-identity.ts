@@ -1,5 +1,5 @@
 // Tells a mount from an earlier one at its path, although the kernel reuses mount IDs.
-import { statSync } from 'node:fs';
+import { type BigIntStats, statSync } from 'node:fs';
 import type { HomeMount } from '../../../common/model/job/job-spec.ts';
 import {
   mountChanges,
@@ -51,11 +51,14 @@ function isLocal({ path }: MountEntry): boolean {
   return paths.has(path);
 }
 
-/** File systems reuse inode numbers too. */
+/** File systems reuse inode numbers too, so this includes the time of birth. */
+export function inodeIdOf({ ino, birthtimeNs }: BigIntStats): string {
+  return `${ino} ${birthtimeNs}`;
+}
+
 function inodeAt(path: string): string {
   try {
-    const { ino, birthtimeNs } = statSync(Buffer.from(path, 'latin1'), { bigint: true });
-    return `${ino} ${birthtimeNs}`;
+    return inodeIdOf(statSync(Buffer.from(path, 'latin1'), { bigint: true }));
   } catch {
     return '';
   }
