@@ -47,7 +47,7 @@ const DATABASE = /.\.(?:db3?|sqlite3?)$/;
 const SHARED_MEMORY = /^\/dev\/shm\/[^/]+/;
 /** The calls as C, Perl and PHP name them, and the modules of Python and Perl. */
 const SYSTEM_V = /\b(?:(?:sem|msg|shm)get|sem_get|msg_get_queue|sysv_ipc|IPC::(?:SysV|Semaphore|Msg|Share\w*))\b/;
-/** The field as C and Python name it, and the formats of stat(1). Statistics has an `st_dev` too, but as a variable. */
+/** The field `st_dev`, and the formats of stat(1) that print it. A variable of that name is often a standard deviation. */
 const DEVICE_NUMBER = /(?:\.|->)st_dev\b|\bstat -[^\n|;&()`]{0,80}%[HL]?[dD]/;
 
 export function findClues({ cwd, argv, env, lines }: CommandText): Clues {
