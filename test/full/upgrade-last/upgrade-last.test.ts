@@ -2,4 +2,10 @@
 import { nativeOr } from '../../helpers/lab/lab.ts';
 import { testUpgradeFrom } from '../../helpers/tools/upgraded-head.ts';
 
-testUpgradeFrom({ commit: 'b667a0ed', labOptions: nativeOr('--memory', 'head=1536'), hasHomefs: true, notice: '' });
+testUpgradeFrom({
+  commit: 'b667a0ed',
+  labOptions: nativeOr('--memory', 'head=1536'),
+  hasHomefs: true,
+  notice: '',
+  hasConfinement: true,
+});

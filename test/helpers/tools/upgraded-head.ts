@@ -4,13 +4,17 @@ import test from 'ava';
 import { finalFolder } from '../builder/boots.ts';
 import { aliceRuns } from '../jobs/migration-checks.ts';
 import { LabUnderTest } from '../lab/lab.ts';
+import { userShell } from '../lab/user-shell.ts';
 import { checkpointSteps } from '../policy/checkpoint-steps.ts';
 import { releasedHead } from './released-head.ts';
 
 const BATCH = 'plumpos batch --joblog batch.log --resume echo :::';
+const CONFINE = `for file in input ~/data ~/hidden ~/private; do echo \${file##*/} >$file; done
+  plumpos confine .; plumpos confine --read ~/data; plumpos confine --hide ~/hidden`;
 
 const lab = new LabUnderTest();
 const alice = (command: string) => aliceRuns(lab, command);
+const bob = userShell(lab, 'project', 'bob');
 const { install, step, save } = checkpointSteps(lab);
 const ask = (route: string) => lab.answer('head', `/v1/${route}`, { user: 'alice' });
 
@@ -35,10 +39,12 @@ interface Release {
   readonly hasHomefs: boolean;
   /** What the resume of its checkpoint prints. */
   readonly notice: string;
+  /** The release has `plumpos confine`, and bob uses it. */
+  readonly hasConfinement?: boolean;
 }
 
 /** Runs the release, and returns what it has stored. */
-async function useRelease({ commit, labOptions, hasHomefs }: Release) {
+async function useRelease({ commit, labOptions, hasHomefs, hasConfinement }: Release) {
   const archive = await releasedHead(commit);
   await lab.up('0', '--head', '--no-join', ...labOptions);
   await join(archive);
@@ -46,6 +52,7 @@ async function useRelease({ commit, labOptions, hasHomefs }: Release) {
   await lab.on('head', 'plumpos', 'share', '--read-only', '/usr/share');
   await lab.on('head', 'plumpos', 'ctl', 'set', 'lost-ttl', '77');
   await alice(`plumpos auto on; plumpos mark start; ${BATCH} a 'b c'`);
+  if (hasConfinement) await bob(CONFINE);
   await step('start --home');
   if (hasHomefs) await step(`resume ${await stopAtCheckpoint()}`);
   await save();
@@ -76,6 +83,17 @@ export function testUpgradeFrom(release: Release): void {
     t.true(released.history.length > 0);
     t.deepEqual(await recordedJobs(), released.history);
   });
+
+  if (release.hasConfinement)
+    test.serial("a confined user's list holds as it did", async (t) => {
+      t.is(
+        await bob("plumpos run sh -c 'cat input ~/data >result && test ! -e ~/hidden' && xargs <result"),
+        'input data',
+      );
+      for (const forbidden of ['cat ~/private', 'echo changed >~/data'])
+        t.like(await bob.try(`plumpos run sh -c '${forbidden}; true'`), { status: 1, stdout: '' });
+      t.is(await bob('cat ~/data'), 'data');
+    });
 
   test.serial("a batch continues the release's job log", async (t) => {
     t.is(await alice(`${BATCH} a 'b c' d`), 'd');
