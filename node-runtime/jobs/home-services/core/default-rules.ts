@@ -13,6 +13,7 @@ import {
 } from '../../../common/guesses/home-files.ts';
 import type { Exceptions } from '../../../common/model/job/confinement.ts';
 import type { JobSpec } from '../../../common/model/job/job-spec.ts';
+import { parentOf } from '../../job/core/home-mounts.ts';
 import { aliasesOf, below, type RootedMount } from './bind-mounts.ts';
 import { type Rule, type RuleKind, ruleOf, sortedRules } from './grant-rules.ts';
 
@@ -80,7 +81,7 @@ export function defaultRules(around: Surroundings): Rule[] {
   // A host can make links too, so a link never loosens a rule.
   const derived = everywhere(derivedRules(named, around)).toSorted((a, b) => a.path.length - b.path.length);
   for (const { kind, path: file } of derived) {
-    const isStricter = STRICTNESS.indexOf(kind) > STRICTNESS.indexOf(kindAt(sortedRules(kinds), file));
+    const isStricter = STRICTNESS.indexOf(kind) > STRICTNESS.indexOf(kindAt([nearestRule(kinds, file)], file));
     if (isStricter && !isWithin(home, file)) kinds.set(file, kind);
   }
   const own = (kind: RuleKind, files: readonly string[]): Rule[] =>
@@ -103,6 +104,11 @@ export function defaultRules(around: Surroundings): Rule[] {
 /** Whether the server may refuse a host this file. Only it knows for sure, because the file's mode counts too. */
 export function mayBeRefused(rules: readonly Rule[], file: string): boolean {
   return !['all', 'allModes', 'write'].includes(kindAt(rules, file));
+}
+
+function nearestRule(kinds: ReadonlyMap<string, RuleKind>, file: string): Rule {
+  const kind = kinds.get(file);
+  return kind === undefined ? nearestRule(kinds, parentOf(file)) : { kind, path: file };
 }
 
 /** Returns the kind that a rule for this very path would need in order to change nothing. */
