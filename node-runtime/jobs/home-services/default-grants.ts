@@ -10,16 +10,17 @@ import { mountsAtLastChange, withoutJobMounts } from '../../system/linux/files/m
 import { accountOf } from '../../system/linux/process/homefs-process.ts';
 import { HOMEFS_PROGRAM } from '../../system/linux/process/native-program.ts';
 import { runCommand } from '../../system/linux/process/run-command.ts';
-import { mayHang } from '../job/core/home-mounts.ts';
+import { mountOf, touchedMounts } from '../job/core/home-mounts.ts';
 import { identityOfTable } from '../job/linux/mount-identity.ts';
 import type { Confinements } from './confinements.ts';
 import { defaultRules, type JobWishes, mayBeRefused } from './core/default-rules.ts';
 import { readHomeLinks } from './linux/read-home-links.ts';
 
-/** The links are read again after this time, or sooner if a directory that can hold one has changed. */
-const LINKS_TTL_MS = 60_000;
-/** The agent does not look at a network mount, so it cannot tell whether that has changed. */
-export const REMOTE_TTL_MS = 1000;
+/**
+ * How long the user's links are trusted. Any directory on the way to a target could change, and the agent must not
+ * follow links to find out, because a mount may hang. A host could keep an earlier job's rules for longer in any case.
+ */
+export const LINKS_TTL_MS = 1000;
 const MAX_KNOWN = 64;
 /** MAX_RULES in jobs/homefs/grant.h. */
 const MAX_RULES = 1024;
@@ -29,8 +30,6 @@ export class DefaultGrants {
   readonly #clock: Clock;
   /** The digests of rules, by all that they depend on. */
   readonly #known = new Map<string, Promise<string>>();
-  /** For each home directory, where the last search for links has looked. */
-  readonly #searched = new Map<string, readonly string[]>();
 
   constructor(confinements: Confinements, clock: Clock) {
     this.#confinements = confinements;
@@ -41,13 +40,12 @@ export class DefaultGrants {
   async of(user: JobUser, home: string, wishes: JobWishes, chosen: ChosenMounts): Promise<JobUser> {
     const exceptions = this.#confinements.exceptionsOf(user.uid);
     const unserved = chosen.unfollowed.flatMap(({ path, except = [] }) => (except.length === 0 ? path : []));
-    const searched = this.#searched.get(home) ?? [];
-    const stamps = [...new Set([home, ...searched])].map((directory) => this.#stampOf(directory, chosen));
-    const key = JSON.stringify([user.uid, home, wishes, exceptions, unserved, stamps]) + identityOfTable([]);
+    const stamps = [home, `${home}/.config`].map((directory) => stampOf(directory, chosen));
+    const period = Math.floor(this.#clock.now() / LINKS_TTL_MS);
+    const key = JSON.stringify([user.uid, home, wishes, exceptions, unserved, stamps, period]) + identityOfTable([]);
     const make = async (): Promise<string> => {
       const mounts = withoutJobMounts(mountsAtLastChange());
-      const { links, directories } = await readHomeLinks(user, home, unserved);
-      this.#searched.set(home, directories);
+      const links = await readHomeLinks(user, home, unserved);
       const rules = defaultRules({ ...wishes, home, exceptions, links, mounts });
       if (rules.length > MAX_RULES)
         throw new PlumpError('PLUMP_REFUSED', `your hidden files are links to more than ${MAX_RULES} places`, {
@@ -76,14 +74,14 @@ export class DefaultGrants {
     const digits = await runCommand(HOMEFS_PROGRAM, args);
     return doubtful.filter((_, index) => digits[index] === '1');
   }
+}
 
-  #stampOf(directory: string, chosen: ChosenMounts): string {
-    const isRemote = mayHang(chosen, directory);
-    const stamp = `${directory} ${Math.floor(this.#clock.now() / (isRemote ? REMOTE_TTL_MS : LINKS_TTL_MS))}`;
-    try {
-      return isRemote ? stamp : `${stamp} ${lstatSync(Buffer.from(directory, 'latin1')).ctimeMs}`;
-    } catch {
-      return stamp;
-    }
+/** It makes the most common new links count at once. */
+function stampOf(directory: string, { followed, unfollowed }: ChosenMounts): number {
+  const mayHang = touchedMounts(unfollowed, [directory]).length > 0 || mountOf(followed, directory)?.remote === true;
+  try {
+    return mayHang ? 0 : lstatSync(Buffer.from(directory, 'latin1')).ctimeMs;
+  } catch {
+    return 0;
   }
 }

@@ -1,12 +1,9 @@
 // Decides which mounts a new job has, and which rules.
-import { readlinkSync } from 'node:fs';
-import { open } from 'node:fs/promises';
 import type { Clock } from '../../common/base/clock.ts';
 import type { Log } from '../../common/base/log.ts';
 import type { ChosenMounts, HomeKernel } from '../../common/model/job/guest-ops.ts';
 import type { HomeMount, JobSpec, JobUser } from '../../common/model/job/job-spec.ts';
 import { isInGnomeShares } from '../../common/model/runtime-state.ts';
-import { mayHang } from '../job/core/home-mounts.ts';
 import { Accounts } from './accounts.ts';
 import { enter } from './linux/read-home-mounts.ts';
 import type { ListedMounts } from './listed-mounts.ts';
@@ -18,7 +15,7 @@ import type { Confinement } from '../../common/model/job/confinement.ts';
 import type { Confinements, Grant } from './confinements.ts';
 import { wishesOf } from './core/default-rules.ts';
 import { type Owner, ruleOf } from './core/grant-rules.ts';
-import { DefaultGrants, REMOTE_TTL_MS } from './default-grants.ts';
+import { DefaultGrants, LINKS_TTL_MS } from './default-grants.ts';
 import type { WantedFile } from '../../system/linux/files/access-check.ts';
 
 /** A job's user with her grant, and the list from which that was made. */
@@ -41,7 +38,7 @@ export class JobMounts {
   readonly #passable: PassableMounts;
   readonly #accounts: Accounts;
   readonly #clock: Clock;
-  readonly #realHomes = new Map<string, { readonly path: string; readonly atMs: number }>();
+  readonly #realHomes = new Map<string, { readonly path: Promise<string>; readonly atMs: number }>();
 
   constructor(
     kernel: Pick<HomeKernel, 'homeMounts'>,
@@ -113,7 +110,7 @@ export class JobMounts {
     // A directory service that does not answer must not open her files.
     const variable = program.env.find((entry) => entry.startsWith('HOME=/'))?.slice('HOME='.length);
     const { home = variable } = await this.#accounts.of(user);
-    const real = home === undefined ? '/' : bytesOf(await this.#realPathOf(home, chosen));
+    const real = home === undefined ? '/' : bytesOf(await this.#realPathOf(home));
     return real === '/' ? user : await this.#defaults.of(user, real, wishesOf(program), chosen);
   }
 
@@ -127,26 +124,15 @@ export class JobMounts {
     const { home } = await this.#accounts.of(user);
     if (home === undefined)
       throw new PlumpError('PLUMP_REFUSED', 'your account has no home directory, or cannot be looked up now');
-    return { uid: user.uid, home: await this.#realPathOf(home, await this.#kernel.homeMounts()) };
+    return { uid: user.uid, home: await this.#realPathOf(home) };
   }
 
-  /** A network mount can hang, so another process resolves the links. A local result is checked at each use. */
-  async #realPathOf(home: string, chosen: ChosenMounts): Promise<string> {
+  /** A network mount can hang, so another process resolves the links. */
+  #realPathOf(home: string): Promise<string> {
     const [known, atMs] = [this.#realHomes.get(home), this.#clock.now()];
-    if (known !== undefined) {
-      const isCurrent = [home, bytesOf(known.path)].some((path) => mayHang(chosen, path))
-        ? atMs - known.atMs < REMOTE_TTL_MS
-        : (await resolveLinks(textOf(home)).catch(() => '')) === known.path;
-      if (isCurrent) return known.path;
-    }
-    const path = (await runCommand('realpath', ['-m', '--', textOf(home)])).slice(0, -1);
+    if (known !== undefined && atMs - known.atMs < LINKS_TTL_MS) return known.path;
+    const path = runCommand('realpath', ['-m', '--', textOf(home)]).then((line) => line.slice(0, -1));
     this.#realHomes.set(home, { path, atMs });
     return path;
   }
-}
-
-/** It waits in another thread, because a new link may lead to a mount that hangs. */
-async function resolveLinks(directory: string): Promise<string> {
-  await using handle = await open(directory, 'r');
-  return readlinkSync(`/proc/self/fd/${handle.fd}`);
 }

@@ -112,13 +112,14 @@ test.serial('the rules follow dotfiles and hidden directories that are links', a
   t.is(await sh(`plumpos run --on n1 sh -ec 'echo x >~/dotfiles/notes; echo y >~/.mail/state; cat ~/.zshrc'`), 'rc');
 });
 
-test.serial('a link that is made deep in a hidden directory counts for the very next job', async (t) => {
-  await sh('mkdir -p ~/.local/share ~/keys ~/vault; echo secret | tee ~/keys/id >~/vault/ring');
-  for (const [link, target, file] of [
-    ['.ssh/id_new', 'keys/id', 'keys/id'],
-    ['.local/share/keyrings', 'vault', 'vault/ring'],
+test.serial('a link deep in a hidden directory, and a new target behind it, count after a second', async (t) => {
+  await sh('mkdir -p ~/.local/share ~/keys ~/vault; echo secret | tee ~/keys/old ~/keys/new >~/vault/ring');
+  for (const [change, file] of [
+    ['ln -s old ~/keys/current; ln -s ~/keys/current ~/.ssh/id_new', 'keys/old'],
+    ['ln -sfn new ~/keys/current', 'keys/new'],
+    ['ln -s ~/vault ~/.local/share/keyrings', 'vault/ring'],
   ]) {
-    await sh(`${careless('true')}; ${careless('true')}; ln -s ~/${target} ~/${link}`);
+    await sh(`${careless('true')}; ${change}; sleep 1`);
     await expectRefusal(t, careless(`cat ~/${file}`), 'read', `\\S+/${file}`);
   }
 });
@@ -128,7 +129,7 @@ test.serial('the rules follow a home directory that root has moved and linked', 
   await bob(`mkdir -p .ssh; echo secret >.ssh/id; ${careless('true')}`);
   await lab.on('head', 'sh', '-c', 'mkdir -p /srv/homes; mv /home/bob /srv/homes; ln -s /srv/homes/bob /home/bob');
   t.teardown(() => lab.on('head', 'sh', '-c', 'rm /home/bob; mv /srv/homes/bob /home'));
-  const { status, stdout, stderr } = await bob.try(careless('cat ~/.ssh/id'));
+  const { status, stdout, stderr } = await bob.try(`sleep 1; ${careless('cat ~/.ssh/id')}`);
   t.deepEqual({ status, stdout }, { status: 1, stdout: '' });
   t.regex(stderr, refusalOf('read', '\\S+/.ssh\\S*'));
 });

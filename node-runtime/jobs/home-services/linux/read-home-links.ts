@@ -7,20 +7,12 @@ import { runShim, userRecords } from '../../../system/linux/process/shim.ts';
 import { type HomeLink, LINK_PATTERNS } from '../core/default-rules.ts';
 
 const TIMEOUT_MS = 30_000;
-/** A record with this name describes a searched directory instead of a link. */
-const DIRECTORY_NAME = '/';
-
-export interface HomeLinks {
-  readonly links: readonly HomeLink[];
-  /** The real paths of the directories that were searched. A new link changes one of them. */
-  readonly directories: readonly string[];
-}
 
 /**
  * @param unserved the mounts that the job does not get. They may hang, so no link is followed into them.
  * @throws PlumpError PLUMP_REFUSED, because rules without the links would leave their targets open
  */
-export async function readHomeLinks(user: JobUser, home: string, unserved: readonly string[]): Promise<HomeLinks> {
+export async function readHomeLinks(user: JobUser, home: string, unserved: readonly string[]): Promise<HomeLink[]> {
   const records = [
     ...userRecords(user),
     ['cwd', home] as const,
@@ -32,13 +24,8 @@ export async function readHomeLinks(user: JobUser, home: string, unserved: reado
     throw new PlumpError('PLUMP_REFUSED', `cannot read the links among the hidden files in ${textOf(home)}`, {
       hint: 'check whether that directory, or a mount to which such a link leads, answers',
     });
-  const found = [...out.matchAll(/([^\0]+)\0([^\0]+)\0([^\0]+)\0/g)];
-  const links = found
-    .filter(([, name]) => name !== DIRECTORY_NAME)
-    .map(([, name, ...targets]) => ({
-      path: `${home}/${name}`,
-      targets: [...new Set(targets.map((target) => path.resolve(target)))],
-    }));
-  const directories = found.flatMap(([, name, real = '']) => (name === DIRECTORY_NAME ? real : []));
-  return { links, directories: [...new Set(directories)] };
+  return [...out.matchAll(/([^\0]+)\0([^\0]+)\0([^\0]+)\0/g)].map(([, name, ...targets]) => ({
+    path: `${home}/${name}`,
+    targets: [...new Set(targets.map((target) => path.resolve(target)))],
+  }));
 }

@@ -63,14 +63,6 @@ static void print_link(const struct spec *spec, const char *name)
 	}
 }
 
-static void print_directory(const char *pattern)
-{
-	char copy[PATH_MAX], real[PATH_MAX];
-	snprintf(copy, sizeof copy, "%s", pattern);
-	if (realpath(dirname(copy), real) != NULL)
-		printf("/%c%s%c%s%c", 0, real, 0, real, 0);
-}
-
 /* A home directory that the user cannot enter has nothing that her hosts could read. */
 int home_links_print(struct spec *spec, char **args)
 {
@@ -87,7 +79,6 @@ int home_links_print(struct spec *spec, char **args)
 		if (is_below_any(pattern, skipped, skipped_count) ||
 		    is_below_any(absolute, spec->env.at, spec->env.count))
 			continue;
-		print_directory(pattern);
 		if (glob(pattern, GLOB_NOCHECK, NULL, &found) != 0)
 			return 1;
 		for (size_t k = 0; k < found.gl_pathc; k++)

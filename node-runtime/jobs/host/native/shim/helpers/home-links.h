@@ -7,7 +7,7 @@
 /*
  * The spec's directory is her home directory, its arguments are patterns in that with parents first, and its variables
  * are mounts that may hang. Prints three strings for each link, each with a NUL: its name, the path that it names, and
- * the real path of that. Each searched directory is printed in the same form, with the name "/".
+ * the real path of that.
  */
 int home_links_print(struct spec *spec, char **args);
 
