@@ -15,25 +15,19 @@ import { identityOfTable } from '../job/linux/mount-identity.ts';
 import type { Confinements } from './confinements.ts';
 import { defaultRules, type JobWishes, mayBeRefused } from './core/default-rules.ts';
 import { readHomeLinks } from './linux/read-home-links.ts';
+import { RecentResults } from './recent-results.ts';
 
-/**
- * How long the user's links are trusted. Any directory on the way to a target could change, and the agent must not
- * follow links to find out, because a mount may hang. A host could keep an earlier job's rules for longer in any case.
- */
-export const LINKS_TTL_MS = 1000;
-const MAX_KNOWN = 64;
 /** MAX_RULES in jobs/homefs/grant.h. */
 const MAX_RULES = 1024;
 
 export class DefaultGrants {
   readonly #confinements: Confinements;
-  readonly #clock: Clock;
   /** The digests of rules, by all that they depend on. */
-  readonly #known = new Map<string, Promise<string>>();
+  readonly #known: RecentResults;
 
   constructor(confinements: Confinements, clock: Clock) {
     this.#confinements = confinements;
-    this.#clock = clock;
+    this.#known = new RecentResults(clock);
   }
 
   /** Returns the user as her servers get her. @param home the real path of her home directory, as a byte string */
@@ -41,8 +35,7 @@ export class DefaultGrants {
     const exceptions = this.#confinements.exceptionsOf(user.uid);
     const unserved = chosen.unfollowed.flatMap(({ path, except = [] }) => (except.length === 0 ? path : []));
     const stamps = [home, `${home}/.config`].map((directory) => stampOf(directory, chosen));
-    const period = Math.floor(this.#clock.now() / LINKS_TTL_MS);
-    const key = JSON.stringify([user.uid, home, wishes, exceptions, unserved, stamps, period]) + identityOfTable([]);
+    const key = JSON.stringify([user.uid, home, wishes, exceptions, unserved, stamps]) + identityOfTable([]);
     const make = async (): Promise<string> => {
       const mounts = withoutJobMounts(mountsAtLastChange());
       const links = await readHomeLinks(user, home, unserved);
@@ -53,11 +46,7 @@ export class DefaultGrants {
         });
       return this.#confinements.storeDefaults(user.uid, exceptions, textOf(home), rules);
     };
-    if (this.#known.size >= MAX_KNOWN) this.#known.clear();
-    const digest = this.#known.get(key) ?? make();
-    this.#known.set(key, digest);
-    digest.catch(() => this.#known.delete(key));
-    return { ...user, defaults: await digest };
+    return { ...user, defaults: await this.#known.get(key, make) };
   }
 
   /** Returns the files that the user's default rules keep a host from opening. */

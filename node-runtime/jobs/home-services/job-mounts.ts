@@ -8,6 +8,7 @@ import { Accounts } from './accounts.ts';
 import { enter } from './linux/read-home-mounts.ts';
 import type { ListedMounts } from './listed-mounts.ts';
 import { PassableMounts } from './passable-mounts.ts';
+import { RecentResults } from './recent-results.ts';
 import { runCommand } from '../../system/linux/process/run-command.ts';
 import { bytesOf, textOf } from '../../common/base/byte-text.ts';
 import { PlumpError } from '../../common/base/errors.ts';
@@ -15,7 +16,7 @@ import type { Confinement } from '../../common/model/job/confinement.ts';
 import type { Confinements, Grant } from './confinements.ts';
 import { wishesOf } from './core/default-rules.ts';
 import { type Owner, ruleOf } from './core/grant-rules.ts';
-import { DefaultGrants, LINKS_TTL_MS } from './default-grants.ts';
+import { DefaultGrants } from './default-grants.ts';
 import type { WantedFile } from '../../system/linux/files/access-check.ts';
 
 /** A job's user with her grant, and the list from which that was made. */
@@ -37,8 +38,7 @@ export class JobMounts {
   readonly #listed: Pick<ListedMounts, 'of'>;
   readonly #passable: PassableMounts;
   readonly #accounts: Accounts;
-  readonly #clock: Clock;
-  readonly #realHomes = new Map<string, { readonly path: Promise<string>; readonly atMs: number }>();
+  readonly #realHomes: RecentResults;
 
   constructor(
     kernel: Pick<HomeKernel, 'homeMounts'>,
@@ -50,7 +50,7 @@ export class JobMounts {
     this.confinements = confinements;
     this.#defaults = confinements && new DefaultGrants(confinements, clock);
     this.#kernel = kernel;
-    this.#clock = clock;
+    this.#realHomes = new RecentResults(clock);
     this.#listed = listed;
     this.#passable = new PassableMounts(clock);
     this.#accounts = new Accounts(clock, log);
@@ -128,11 +128,14 @@ export class JobMounts {
   }
 
   /** A network mount can hang, so another process resolves the links. */
-  #realPathOf(home: string): Promise<string> {
-    const [known, atMs] = [this.#realHomes.get(home), this.#clock.now()];
-    if (known !== undefined && atMs - known.atMs < LINKS_TTL_MS) return known.path;
-    const path = runCommand('realpath', ['-m', '--', textOf(home)]).then((line) => line.slice(0, -1));
-    this.#realHomes.set(home, { path, atMs });
-    return path;
+  async #realPathOf(home: string): Promise<string> {
+    try {
+      return (await this.#realHomes.get(home, () => runCommand('realpath', ['-m', '--', textOf(home)]))).slice(0, -1);
+    } catch (cause) {
+      throw new PlumpError('PLUMP_REFUSED', `cannot find out where your home directory ${textOf(home)} lies`, {
+        hint: 'check whether the mount that holds it answers',
+        cause,
+      });
+    }
   }
 }
