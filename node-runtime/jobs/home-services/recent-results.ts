@@ -21,13 +21,14 @@ export class RecentResults {
     this.#clock = clock;
   }
 
-  /** A pending result is shared however old it is, so that processes do not pile up on a mount that hangs. */
+  /** A late caller waits for a pending result and then asks again, so that no processes pile up on a mount that hangs. */
   get(key: string, make: () => Promise<string>): Promise<string> {
     const atMs = this.#clock.now();
     for (const [other, entry] of this.#entries)
       if (!entry.isPending && atMs - entry.atMs >= TTL_MS) this.#entries.delete(other);
     const known = this.#entries.get(key);
-    if (known !== undefined) return known.result;
+    const askAgain = (): Promise<string> => this.get(key, make);
+    if (known !== undefined) return atMs - known.atMs < TTL_MS ? known.result : known.result.then(askAgain, askAgain);
     const entry = { result: make(), atMs, isPending: true };
     this.#entries.set(key, entry);
     entry.result.then(

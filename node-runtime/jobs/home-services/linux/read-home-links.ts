@@ -19,12 +19,14 @@ export async function readHomeLinks(user: JobUser, home: string, unserved: reado
     ...LINK_PATTERNS.map((pattern) => ['arg', pattern] as const),
     ...unserved.map((mount) => ['env', mount] as const),
   ];
-  const { status, out } = await runShim({ args: ['links'], records, timeoutMs: TIMEOUT_MS });
-  if (status !== 0)
+  // Even SIGKILL does not end a process that is blocked on a dead file server.
+  const deadline = new Promise<undefined>((resolve) => setTimeout(resolve, TIMEOUT_MS, undefined).unref());
+  const ended = await Promise.race([runShim({ args: ['links'], records, timeoutMs: TIMEOUT_MS }), deadline]);
+  if (ended?.status !== 0)
     throw new PlumpError('PLUMP_REFUSED', `cannot read the links among the hidden files in ${textOf(home)}`, {
       hint: 'check whether that directory, or a mount to which such a link leads, answers',
     });
-  return [...out.matchAll(/([^\0]+)\0([^\0]+)\0([^\0]+)\0/g)].map(([, name, ...targets]) => ({
+  return [...ended.out.matchAll(/([^\0]+)\0([^\0]+)\0([^\0]+)\0/g)].map(([, name, ...targets]) => ({
     path: `${home}/${name}`,
     targets: [...new Set(targets.map((target) => path.resolve(target)))],
   }));

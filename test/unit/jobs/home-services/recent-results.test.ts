@@ -1,0 +1,42 @@
+// No job gets a search for links that began more than a second before its request.
+import test from 'ava';
+import { RecentResults } from '#runtime/jobs/home-services/recent-results.ts';
+import { VirtualClock } from '../../../helpers/common/virtual-clock.ts';
+
+function searches() {
+  const clock = new VirtualClock();
+  const results = new RecentResults(clock);
+  const begun = [];
+  const ask = () =>
+    results.get('alice', () => {
+      begun.push(Promise.withResolvers());
+      return begun.at(-1).promise;
+    });
+  return { clock, begun, ask };
+}
+
+test('a result serves for a second after its search has begun', async (t) => {
+  const { clock, begun, ask } = searches();
+  const first = ask();
+  begun[0].resolve('old');
+  await clock.passGently(999);
+  t.deepEqual([await first, await ask()], ['old', 'old']);
+  await clock.passGently(1);
+  const later = ask();
+  begun[1].resolve('new');
+  t.is(await later, 'new');
+});
+
+for (const outcome of ['resolve', 'reject'])
+  test(`late callers share one new search after a slow one has had to ${outcome}`, async (t) => {
+    const { clock, begun, ask } = searches();
+    const first = ask().catch(() => 'failed');
+    await clock.passGently(5000);
+    const late = [ask(), ask()];
+    t.is(begun.length, 1);
+    begun[0][outcome]('old');
+    await clock.passGently(0);
+    t.is(begun.length, 2);
+    begun[1].resolve('new');
+    t.deepEqual(await Promise.all([first, ...late]), [outcome === 'resolve' ? 'old' : 'failed', 'new', 'new']);
+  });
