@@ -22,13 +22,14 @@ export class RecentResults {
   }
 
   /** A late caller waits for a pending result and then asks again, so that no processes pile up on a mount that hangs. */
-  get(key: string, make: () => Promise<string>): Promise<string> {
+  get(key: string, make: () => Promise<string>, askedAtMs = this.#clock.now()): Promise<string> {
     const atMs = this.#clock.now();
     for (const [other, entry] of this.#entries)
       if (!entry.isPending && atMs - entry.atMs >= TTL_MS) this.#entries.delete(other);
     const known = this.#entries.get(key);
-    const askAgain = (): Promise<string> => this.get(key, make);
-    if (known !== undefined) return atMs - known.atMs < TTL_MS ? known.result : known.result.then(askAgain, askAgain);
+    const askAgain = (): Promise<string> => this.get(key, make, askedAtMs);
+    if (known !== undefined)
+      return askedAtMs - known.atMs < TTL_MS ? known.result : known.result.then(askAgain, askAgain);
     const entry = { result: make(), atMs, isPending: true };
     this.#entries.set(key, entry);
     entry.result.then(

@@ -40,3 +40,21 @@ for (const outcome of ['resolve', 'reject'])
     begun[1].resolve('new');
     t.deepEqual(await Promise.all([first, ...late]), [outcome === 'resolve' ? 'old' : 'failed', 'new', 'new']);
   });
+
+test('late callers share the new search even if it is slow to begin', async (t) => {
+  const clock = new VirtualClock();
+  const results = new RecentResults(clock);
+  const slow = Promise.withResolvers();
+  void results.get('alice', () => slow.promise);
+  await clock.passGently(5000);
+  let count = 0;
+  const search = async () => {
+    clock.stall(1100);
+    count++;
+    await new Promise((resolve) => setImmediate(resolve));
+    return 'new';
+  };
+  const late = [results.get('alice', search), results.get('alice', search)];
+  slow.resolve('old');
+  t.deepEqual([await Promise.all(late), count], [['new', 'new'], 1]);
+});
