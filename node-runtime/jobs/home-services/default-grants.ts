@@ -65,7 +65,7 @@ export class DefaultGrants {
   }
 }
 
-/** It makes the most common new links count at once. */
+/** The stamp changes when a link is made directly in this directory, so the next job already gets its rule. */
 function stampOf(directory: string, { followed, unfollowed }: ChosenMounts): number {
   const mayHang = touchedMounts(unfollowed, [directory]).length > 0 || mountOf(followed, directory)?.remote === true;
   try {

@@ -21,7 +21,7 @@ export class RecentResults {
     this.#clock = clock;
   }
 
-  /** A late caller waits for a pending result and then asks again, so that no processes pile up on a mount that hangs. */
+  /** A late caller waits for a pending result and then asks again, so a hanging mount costs one process per timeout. */
   get(key: string, make: () => Promise<string>, askedAtMs = this.#clock.now()): Promise<string> {
     const atMs = this.#clock.now();
     for (const [other, entry] of this.#entries)

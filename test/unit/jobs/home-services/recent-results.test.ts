@@ -28,7 +28,7 @@ test('a result serves for a second after its search has begun', async (t) => {
 });
 
 for (const outcome of ['resolve', 'reject'])
-  test(`late callers share one new search after a slow one has had to ${outcome}`, async (t) => {
+  test(`late callers share one new search after a slow one ${outcome}s`, async (t) => {
     const { clock, begun, ask } = searches();
     const first = ask().catch(() => 'failed');
     await clock.passGently(5000);
